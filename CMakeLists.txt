@@ -212,13 +212,14 @@ tc_folder(proxy/run USES proxy/nodes/diagnose proxy/run/monitor proxy/worlds/vir
 tc_folder(proxy/runner/work USES proxy/run LIBS PkgConfig::JANSSON)
 tc_folder(proxy/runner/triage USES proxy/runner/work reports/statistics LIBS PkgConfig::JANSSON)
 tc_folder(proxy/runner/sources USES proxy/runner/triage reports/result LIBS PkgConfig::JANSSON)
+tc_folder(proxy/runner/sources/cells USES proxy/runner/sources LIBS PkgConfig::JANSSON)
 tc_folder(proxy/runner/sources/suite USES proxy/runner/sources reports/compare LIBS PkgConfig::JANSSON PkgConfig::ZLIB)
 tc_folder(proxy/runner/sources/probe USES proxy/runner/sources LIBS PkgConfig::SODIUM)
 tc_folder(proxy/commands/init USES proxy/nodes/attach proxy/commands/discover proxy/runner/work LIBS PkgConfig::JANSSON)
 tc_folder(proxy/commands/interchange USES reports/document LIBS PkgConfig::JANSSON PkgConfig::ZLIB)
 tc_folder(proxy/runner/sources/draws USES proxy/runner/sources LIBS PkgConfig::JANSSON)
 tc_folder(proxy/runner/sources/sweep USES proxy/runner/work reports/result LIBS PkgConfig::JANSSON)
-tc_folder(proxy/commands/cli USES proxy/runner/triage proxy/runner/sources/sweep proxy/commands/interchange proxy/runner/sources/suite proxy/runner/sources/draws proxy/runner/sources/probe proxy/commands/init reports/ci reports/compare reports/score LIBS PkgConfig::SODIUM PkgConfig::JANSSON)
+tc_folder(proxy/commands/cli USES proxy/runner/triage proxy/runner/sources/sweep proxy/commands/interchange proxy/runner/sources/cells proxy/runner/sources/suite proxy/runner/sources/draws proxy/runner/sources/probe proxy/commands/init reports/ci reports/compare reports/score LIBS PkgConfig::SODIUM PkgConfig::JANSSON)
 
 include(proxy/relay/programs.cmake)
 

@@ -1,8 +1,7 @@
-local Trail, Walk = require "attacks.lib.trail", require "experiment.walk"
+local Batch, Tries = require "experiment.batch", require "experiment.tries"
 local incidents, lies = require "experiment.incidents", require "experiment.lies"
 local moments, states = require "experiment.moments", require "experiment.states"
 
-local CLUSTERS_MAX = 8 -- for the pairs. Each failure costs a new cluster, and a halt takes long to judge
 local NONE = "none" -- for `only`: the states are staged without a disturbance
 
 ---Raises an error for a word that begins no row's name.
@@ -43,7 +42,7 @@ end
 ---@field without string
 ---@field double_votes boolean
 ---@field point string
----@field done string
+---@field cells string
 
 ---@param a experiments.Args
 ---@param cell experiment.Rows
@@ -73,7 +72,7 @@ local function run(c, a)
   check_words("state", a.state, states.list)
   check_words("only", a.only, lies, incidents, moments, { { name = NONE } })
   check_words("without", a.without, states.list, lies, incidents, moments)
-  local obstacle = Walk.find_obstacle(c)
+  local obstacle = Batch.find_obstacle(c)
   if obstacle then
     c:check("applicable", nil, obstacle)
     c:finish()
@@ -86,39 +85,39 @@ local function run(c, a)
         and "The experiments that `state`, `only` and `without` select may not apply to this protocol or size"
       or "Experiments need proposals and `decided`"
   )
-  local walk = Walk.new(c, c.state.trail, {
+  local tries = c.state.tries ---@type experiment.Tries
+  c.state.batch = Batch.new(c, tries, {
     is_whole = a.cover == "all",
+    only_offers = tries.is_survey or tries.is_given,
     selects = function(cell) return is_selected(a, cell) end,
     has_traitor = true,
     votes_once = not a.double_votes,
   })
-  c.state.walk = walk
-  walk:run()
+  c.state.batch:run()
   c:finish()
 end
 
 ---@param c turncoat.Context
----@param a { only: string, cover: string }
+---@param a experiments.Args
 local function report(c, a)
-  local walk, trail = c.state.walk, c.state.trail ---@type experiment.Walk?, Trail
-  if not walk then return end
-  local left = walk:report()
-  local is_undisturbed = a.only == NONE or trail.is_aimed
-  if walk.has_disturbed or trail.is_continued or is_undisturbed and walk.tried_count > 0 then
-    local text = walk.tried_count == 1 and "1 experiment was made" or walk.tried_count .. " experiments were made"
-    premise_shown(c, "%s%s", text, left[1] and ", and the run ended before the others" or "")
+  local batch, tries = c.state.batch, c.state.tries ---@type experiment.Batch?, experiment.Tries
+  if not batch then return end
+  local rest = batch:report()
+  local is_undisturbed = a.only == NONE or tries.is_aimed or batch.offered_count > 0
+  if batch.has_disturbed or is_undisturbed and batch.tried_count > 0 then
+    local text = batch.tried_count == 1 and "1 experiment was made" or batch.tried_count .. " experiments were made"
+    premise_shown(c, "%s%s", text, rest and ", and the run ended before the others" or "")
   end
-  if a.cover == "pairs" and not walk.is_banned then trail.failures_max = CLUSTERS_MAX end
-  trail:report(c, left, true)
+  tries:report(c, rest)
 end
 
 return attack "experiments" {
   summary = "Drives the cluster into one state after another, and disturbs one step of each: by a lie of one traitor, "
     .. "a cut or a restart. Every correct replica must then decide again.",
   source = "Winter et al., Randomized Testing of Byzantine Fault Tolerant Algorithms (ByzzFuzz), OOPSLA'23",
-  tags = { "safety", "liveness", "equivocation", "network" },
+  tags = { "safety", "liveness", "equivocation", "network", "walk", "survey" },
   kinds = "all",
-  args = Trail.add_args {
+  args = Tries.add_args {
     cover = { "pairs", "pairs: enough experiments for the pairs that the manual lists. all: each combination" },
     state = { "", "the only states to stage, such as lost, with commas between them" },
     only = { "", "the only disturbances or moments, or the beginnings of their names, in the same form; or none" },
@@ -132,7 +131,7 @@ return attack "experiments" {
   verdict = "violated  bounded-recovery  no decision for 5.2 s after a block whose time is far ahead",
 
   processes = function() return { "kill?", "restart?" } end,
-  on_start = function(c, a) c.state.trail = Trail.new(a) end,
+  on_start = function(c, a) c.state.tries = Tries.new(a) end,
   run = run,
   on_end = report,
 }

@@ -1,8 +1,9 @@
-local Trail, Walk = require "attacks.lib.trail", require "experiment.walk"
+local Batch, Tries, lists = require "experiment.batch", require "experiment.tries", require "lists"
 
 local SAMPLES, FIELDS_MAX = 8, 256 -- messages of a sender and type that are compared; fields of all types
 local REPEATS = 2 -- messages in a row with the same change
 local FIELDS_SECONDS = 5 -- for single fields, before the changes of whole blocks
+local BLOCKS = "steady" -- the survey that lists these changes, and the beginning of their names
 
 -- Finds the fields that differ between two messages of one sender and type. True once three were seen.
 local function compare(s, m)
@@ -41,7 +42,7 @@ local function list_candidates(c, a)
   local list = {}
   for _, field in ipairs(c.state.list) do
     local is_wanted = (a.field == "" and field.varies or a.field == field.path) and (a.type == "" or a.type == field.type)
-    field.rate, list[#list + 1] = rate(c, field), is_wanted and c.state.trail:is_wanted(field.name) and field or nil
+    field.rate, list[#list + 1] = rate(c, field), is_wanted and c.state.tries:is_wanted(field.name) and field or nil
   end
   table.sort(list, function(x, y) return x.rate > y.rate or (x.rate == y.rate and x.type < y.type) end)
   return list
@@ -50,7 +51,7 @@ end
 local function take_next_field(c)
   local s = c.state
   s.rounds = (s.rounds or 0) + (s.place == #s.candidates and 1 or 0)
-  local is_done = s.trail.is_continued and s.rounds >= 1 or s.trail.is_aimed and s.rounds >= Trail.ROUNDS
+  local is_done = s.tries.is_given and s.rounds >= 1 and not s.has_blocks or s.tries.is_aimed and s.rounds >= Tries.ROUNDS
   if is_done and s.has_lied then c:finish() end
   s.place = s.place % #s.candidates + 1
   s.field, s.changed, s.deadline = s.candidates[s.place], 0, c.now + math.max(1, 2 * c.n * c.pace)
@@ -74,19 +75,21 @@ local function change(c, m)
     return nil
   end
   if not s.has_lied then premise_shown(c, "replica %d changed %s of %s for replica %d", m.from, s.field.path, m.type, m.to) end
-  if s.tried ~= s.field then s.trail:begin(c, s.field.name) end
+  if s.tried ~= s.field then s.tries:make(c, s.field.name) end
   s.has_lied, s.tried = true, s.field
   return replace(lie, "changed " .. s.field.path)
 end
 
 -- Only the types that the traitor sends count, because no run changes the others.
-local function list_untried(s)
-  local names = {}
+local function list_rest(s)
+  local rest = { s.has_blocks and s.tries:is_wanted(BLOCKS) and { name = BLOCKS } or nil }
   for _, field in ipairs(s.candidates or {}) do
-    if field.first[s.traitor] and not s.trail:is_tried(field.name) then table.insert(names, field.name) end
+    if field.first[s.traitor] and not s.tries:is_tried(field.name) then table.insert(rest, { name = field.name }) end
   end
-  return names
+  return rest
 end
+
+local function names_block(name) return name:find("^" .. BLOCKS) end
 
 local function is_block(cell) return cell.state.name == "steady" and (cell.lie or { name = "block" }).name == "block" end
 
@@ -94,15 +97,17 @@ local function is_block(cell) return cell.state.name == "steady" and (cell.lie o
 -- only in virtual time.
 local function change_blocks(c, a)
   local s = c.state
-  if a.field ~= "" or a.type ~= "" or s.trail.is_aimed and not a.point:find "^steady" then return end
-  if Walk.find_obstacle(c) or not c:can "skew" then return end
-  if not s.trail.is_aimed then
+  if a.field ~= "" or a.type ~= "" or s.tries.names[1] and not lists.any(s.tries.names, names_block) then return end
+  if Batch.find_obstacle(c) or not c:can "skew" then return end
+  s.has_blocks = true
+  if not s.tries.is_aimed and not lists.all(s.tries.names, names_block) then
     c:prolong(FIELDS_SECONDS + 0.1, true)
-    c:await(FIELDS_SECONDS)
+    c:await(function() return s.tries.is_given and (s.rounds or 0) >= 1 end, FIELDS_SECONDS)
   end
-  s.walk = Walk.new(c, s.trail, { selects = function(cell) return is_block(cell) and not cell.incident end, has_traitor = true })
-  s.walk:run()
-  if s.trail.is_aimed and s.walk.tried_count > 0 then premise_shown(c, "replica %d changed a block", c.traitors[1]) end
+  s.batch = Batch.new(c, s.tries, { selects = function(cell) return is_block(cell) and not cell.incident end, has_traitor = true })
+  s.batch:run()
+  if s.tries.is_given then c:finish() end
+  if s.tries.is_aimed and s.batch.tried_count > 0 then premise_shown(c, "replica %d changed a block", c.traitors[1]) end
 end
 
 return attack "one-field" {
@@ -110,10 +115,10 @@ return attack "one-field" {
     .. "fields of messages, but not their roles. With roles and virtual time, it then changes each field of a block for "
     .. "all receivers, and renews the digest.",
   source = "Winter et al., Randomized Testing of Byzantine Fault Tolerant Algorithms (ByzzFuzz), OOPSLA'23",
-  tags = { "safety", "equivocation" },
+  tags = { "safety", "equivocation", "walk" },
   kinds = "all",
   always = true,
-  args = Trail.add_args {
+  args = Tries.add_args {
     field = { "", "the path of the only field to change (default: each field whose content varies)" },
     type = { "", "the only type of message to change" },
   },
@@ -123,7 +128,7 @@ return attack "one-field" {
 
   on_start = function(c, a)
     premise_open(c, "no replica sent a decoded message with %s", a.field == "" and "a field that varies" or a.field)
-    c.state.trail = Trail.new(a)
+    c.state.tries = Tries.new(a)
   end,
 
   run = change_blocks,
@@ -145,8 +150,10 @@ return attack "one-field" {
 
   on_end = function(c)
     local s = c.state
-    if s.trail.is_continued and s.candidates then premise_shown(c, "earlier runs have changed the fields") end
-    local blocks = s.walk and s.walk:report()
-    s.trail:report(c, blocks or s.trail:has_crashed(c) and list_untried(s) or {})
+    if s.tries.is_given then premise_shown(c, "an earlier batch has changed a field") end
+    if s.batch then return s.tries:report(c, s.batch:report()) end
+    local has_crashed = s.tries:has_crashed(c)
+    if has_crashed then s.tries:blame_latest() end
+    s.tries:report(c, has_crashed and list_rest(s) or nil)
   end,
 }

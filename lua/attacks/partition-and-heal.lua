@@ -1,4 +1,4 @@
-local Trail, Walk = require "attacks.lib.trail", require "experiment.walk"
+local Batch, Tries = require "experiment.batch", require "experiment.tries"
 
 local PARTITIONS_SECONDS = 6 -- of partitions at arbitrary moments, before those at steps
 
@@ -28,16 +28,16 @@ end
 -- time.
 local function cut_at_steps(c, a)
   local s = c.state
-  if not a.at_steps or Walk.find_obstacle(c) or not c:can "skew" then return end
+  if not a.at_steps or Batch.find_obstacle(c) or not c:can "skew" then return end
   local period = a.cut + a.healed
   local seconds = period * math.max(2, PARTITIONS_SECONDS // period)
   c:prolong(seconds + 0.1, true)
   c:await(seconds - a.healed / 2)
   s.is_at_steps = true
   c:await(a.healed / 2 + 0.01)
-  s.walk = Walk.new(c, Trail.new(), { is_whole = true, selects = is_selected })
-  s.walk:run()
-  s.is_at_steps = s.walk.is_spent
+  s.batch = Batch.new(c, Tries.new(), { is_whole = true, selects = is_selected })
+  s.batch:run()
+  s.is_at_steps = s.batch.is_spent
   c:prolong(0)
   c:after(a.healed, cut)
 end
@@ -62,6 +62,6 @@ return attack "partition-and-heal" {
   end,
   run = cut_at_steps,
   on_end = function(c)
-    if c.state.walk then c.state.walk:report() end
+    if c.state.batch then c.state.batch:report() end
   end,
 }

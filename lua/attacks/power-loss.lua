@@ -1,4 +1,4 @@
-local Trail = require "attacks.lib.trail"
+local Tries = require "experiment.tries"
 local amnesia, cuts = schedule.use "amnesia", schedule.use "power_cuts"
 
 local function stop(c, victim)
@@ -21,9 +21,9 @@ return attack "power-loss" {
   summary  = "A replica loses power just after its vote, and with it all data that it has not synced. After its restart, the traitor "
     .. "sends it a different proposal for the same view. It also loses power inside its writes. Needs --world virtual.",
   source   = "Pillai et al., All file systems are not created equal, OSDI'14",
-  tags     = { "safety", "durability", "operations", "disk", "machine" },
+  tags     = { "safety", "durability", "operations", "disk", "machine", "walk" },
   kinds    = { "propose", "vote?", "certificate?", "view_change?", "new_view?", "sync?", "request?", "reply?" },
-  args     = Trail.add_args {
+  args     = Tries.add_args {
     after = { "vote", "when the replica loses power: after its \"vote\", its \"timeout\", or its \"reply\" to a client" },
     lose  = { "", "which unsynced data is lost: \"all\", \"suffix\" or \"torn\". By default all at first, and then the seed decides" },
     down  = { 0.02, "how long the replica stays down, in seconds", min = 0 },
@@ -39,7 +39,7 @@ return attack "power-loss" {
   on_start = function(c, a)
     assert(a.after == "vote" or a.after == "timeout" or a.after == "reply", 'after: expected "vote", "timeout" or "reply"')
     local victim = a.after == "reply" and peer_of(c, c:leader(c.view)) or peer_of(c, c.traitors[1], 2)
-    cuts.follow_trail(c, victim, { victim })
+    cuts.read_points(c, victim, { victim })
     if a.after == "reply" then return cuts.start(c, { victim }) end
     amnesia.start(c, a, hooks)
   end,
@@ -54,6 +54,6 @@ return attack "power-loss" {
   on_write = cuts.on_write,
   on_end = function(c)
     amnesia.on_end(c)
-    cuts.report_trail(c)
+    cuts.report(c)
   end,
 }

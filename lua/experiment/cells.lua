@@ -5,6 +5,8 @@
 --   steady: prevote: value: after               a lie
 --   steady: each step: value: after             the same lie in every step
 --   steady: proposal: block time far: before    a lie with one change
+--
+-- A name does not tell which role the step's sender has. An offer may add that, as in "…: before as lagging".
 local lists = require "lists"
 local incidents, lies, moments = require "experiment.incidents", require "experiment.lies", require "experiment.moments"
 local messages, states, steps = require "experiment.messages", require "experiment.states", require "experiment.steps"
@@ -28,6 +30,7 @@ local cells = {}
 ---@field cast string the same for cells that need the same roles, so that a slot suits all of them or none
 ---@field pairs string[] the pairs of rows that it covers
 ---@field misses integer how often its step did not come
+---@field given? string the text by which an argument has named it
 
 local SEPARATOR = ": "
 
@@ -167,11 +170,10 @@ local function find_row(rows, name)
   return lists.find(rows, function(row) return row.name == name end)
 end
 
----Makes the cell of this name.
 ---@param c turncoat.Context
 ---@param name string
----@return experiment.Cell? cell nil if the name has another form, or a table lacks the row
-function cells.parse(c, name)
+---@return experiment.Cell?
+local function parse_name(c, name)
   local words = {}
   for word in (name .. SEPARATOR):gmatch("(.-)" .. SEPARATOR) do
     words[#words + 1] = word
@@ -188,6 +190,60 @@ function cells.parse(c, name)
   local lie, moment = find_row(lies, row), find_row(moments, words[#words])
   if not lie or not moment or lie.list_details and detail == "" then return nil end
   return make_lie(state, step, lie, moment, detail ~= "" and { name = detail, is_brief = false } or nil)
+end
+
+---Makes the cell that an argument names. It covers no pair, because only a survey knows the situation of its step.
+---@param c turncoat.Context
+---@param text string its name, or that of its offer
+---@return experiment.Cell? cell nil if the name has another form, or a table lacks the row
+function cells.parse(c, text)
+  local name, role = text:match "^(.*: [%a-]+) as (%a+)$"
+  local cell = parse_name(c, name or text)
+  if not cell then return nil end
+  if role and cell.step then cell.step.roles = { role } end
+  cell.given, cell.pairs = text, {}
+  return cell
+end
+
+---What keeps one cell from its step or its lie does the same to its like, and so does what spoils a cluster.
+---@param cell experiment.Cell
+---@return table<experiment.Outcome, string> keys that are equal for the cells which would have that outcome, too
+function cells.get_likeness(cell)
+  local step, lie = cell.step, cell.lie
+  if not step then return {} end
+  local disturbance = (lie or cell.incident).name .. (cell.detail and " " .. cell.detail or "")
+  local sender = step.name == steps.EACH and disturbance or cell.source
+  return {
+    missed = table.concat({ cell.state.name, step.name, sender }, SEPARATOR),
+    void = lie and table.concat({ name_step(step), disturbance, cell.moment.name }, SEPARATOR),
+    stuck = disturbance,
+  }
+end
+
+---@param c turncoat.Context
+---@param cell experiment.Cell
+---@return number seconds that its disturbance adds to its state, roughly
+local function estimate_seconds(c, cell)
+  local row = cell.incident or cell.moment
+  local waits = row and (cell.incident or row.restarts or row.replaces)
+  return 2 * c.pace + (waits and c.view_timeout or 0) + (row and row.restarts and c.start_time or 0)
+end
+
+---@param c turncoat.Context
+---@param cell experiment.Cell
+---@param seconds number that its state has taken alone
+---@return experiment.Offer
+function cells.make_offer(c, cell, seconds)
+  local role = cell.step and cell.step.roles[1]
+  local is_guessed = not role or role == steps.guess(c, cell.step.name).roles[1]
+  return {
+    name = cell.given or cell.name .. (is_guessed and "" or " as " .. role),
+    is_survey = not cell.step or nil,
+    pairs = cell.pairs,
+    seconds = seconds + estimate_seconds(c, cell),
+    group = cell.state.name,
+    like = cells.get_likeness(cell),
+  }
 end
 
 return cells

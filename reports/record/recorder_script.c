@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#define OFFERS_MAX 16384
+
 /* A member of the wrong type would make the whole result unreadable. */
 static json_t *import_checked(const char *text)
 {
@@ -21,7 +23,7 @@ static const struct {
     const char *name;
     json_t *(*import)(const char *text);
 } kept_tables[] = {
-    {"crash_points", import_checked},          {"trail", import_checked},
+    {"crash_points", import_checked},          {"walk", import_checked},
     {"experiments", import_checked},           {TC_STEPS_KEY, tc_steps_import},
     {TC_UNEXECUTED_KEY, tc_unexecuted_import},
 };
@@ -43,6 +45,19 @@ static void observe_check(struct tc_recorder *r, const char *name, const char *r
         keep_latest(&r->reasons, name, tc_json_text(reason));
 }
 
+/* The cells that a walk offers do not fit into one table, so each table adds to the list. */
+static void keep_offers(struct tc_recorder *r, const char *text)
+{
+    json_auto_t *table = import_checked(text);
+    if (!json_object_get(r->tables, "offers"))
+        keep_latest(&r->tables, "offers", json_array());
+    json_t *offers = json_object_get(r->tables, "offers");
+    if (table && json_array_size(offers) < OFFERS_MAX)
+        json_array_extend(offers, json_object_get(table, "cells"));
+    else
+        keep_latest(&r->tables, "lacks_offers", json_true());
+}
+
 void tc_recorder_observe_script(struct tc_recorder *r, const struct tc_observation *o)
 {
     if (o->kind == TC_OBS_CHECK)
@@ -51,25 +66,25 @@ void tc_recorder_observe_script(struct tc_recorder *r, const struct tc_observati
         return;
     if (strcmp(o->note.name, TC_UNEXECUTED_KEY) == 0) /* an empty table withdraws the warning */
         json_object_del(r->tables, TC_UNEXECUTED_KEY);
+    if (strcmp(o->note.name, "offers") == 0)
+        keep_offers(r, o->note.table);
     for (size_t i = 0; i < sizeof kept_tables / sizeof *kept_tables; i++)
         if (strcmp(o->note.name, kept_tables[i].name) == 0)
             keep_latest(&r->tables, o->note.name, kept_tables[i].import(o->note.table));
 }
 
-/* Replaces the table of lua/attacks/lib/trail.lua by its members. Only a finding gives a meaning to `tries`, and only a
- * finding or a spent cluster to what is left. */
-static void unpack_trail(json_t *result, bool has_finding)
+/* Replaces the table of lua/experiment/tries.lua by its members. Only a finding gives a meaning to `tries`. */
+static void unpack_walk(json_t *result, bool has_finding)
 {
-    static const char *const names[] = {"skipped", "rest", "untried", "tries"};
-    const json_t *trail = json_object_get(result, "trail");
-    json_t *skipped = json_array_get(json_object_get(trail, "skipped"), 0);
+    json_auto_t *walk = json_incref(json_object_get(result, "walk"));
+    json_t *skipped = json_array_get(json_object_get(walk, "skipped"), 0);
     if (skipped && !json_is_array(json_object_get(skipped, "names"))) /* an empty table of Lua becomes an object */
         tc_json_set(skipped, "names", json_array());
-    const size_t count = has_finding ? sizeof names / sizeof *names : tc_json_true(trail, "is_spent") ? 3 : 1;
-    for (size_t i = 0; i < count; i++)
-        if (tc_json_has(trail, names[i]))
-            json_object_set(result, names[i], json_object_get(trail, names[i]));
-    json_object_del(result, "trail");
+    static const char *const names[] = {"skipped", "batch", "tries"};
+    for (size_t i = 0; i < sizeof names / sizeof *names - !has_finding; i++)
+        if (tc_json_has(walk, names[i]))
+            json_object_set(result, names[i], json_object_get(walk, names[i]));
+    json_object_del(result, "walk");
 }
 
 void tc_recorder_add_script(struct tc_recorder *r, const struct tc_run_info *info)
@@ -78,7 +93,7 @@ void tc_recorder_add_script(struct tc_recorder *r, const struct tc_run_info *inf
     const char *name;
     json_t *reason;
     json_object_update(r->result, r->tables);
-    unpack_trail(r->result, info->exit_code == 1);
+    unpack_walk(r->result, info->exit_code == 1);
     if (!info->has_user_script)
         return;
     tc_names_keep_verbatim(r->result, tc_json_string(r->result, "attack_summary"));

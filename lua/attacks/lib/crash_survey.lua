@@ -7,6 +7,9 @@ local EVERY_LOSS = { "kill", "all", "suffix", "torn" }
 -- The situations in the order of the report, and how often a call on one file counts as a new point in each.
 local SITUATIONS = { "decision", "proposal", "view change", "recovery", "catch-up" }
 local IS_STEADY = { decision = true, proposal = true }
+-- Points that stand for all crashes of a situation, as long as no run has begun with it.
+local VIEW_CHANGES, RESTARTS = "the crashes in a view change", "the crashes after a restart"
+local STAGES = { ["view change"] = VIEW_CHANGES, recovery = RESTARTS, ["catch-up"] = RESTARTS }
 local REPEATS_MAX = { decision = 8, proposal = 4, ["view change"] = 3, recovery = 3, ["catch-up"] = 1 }
 
 ---@class Crash
@@ -16,8 +19,8 @@ local REPEATS_MAX = { decision = 8, proposal = 4, ["view change"] = 3, recovery 
 ---@field loss string
 ---@field follows_promise boolean
 ---@field cause Crash? in a recovery or a catch-up: the crash after which it was first seen
----@field seen_after integer decisions, when it was first seen
----@field is_tried boolean? by this run or an earlier one
+---@field is_wanted boolean this run is to try it
+---@field is_tried boolean?
 ---@field misses integer? stagings that did not reach it
 
 ---@class Followed one replica
@@ -40,19 +43,21 @@ local REPEATS_MAX = { decision = 8, proposal = 4, ["view change"] = 3, recovery 
 ---@field decided_at number its time
 ---@field decisions integer
 ---@field is_thorough boolean the argument `every`
----@field trail Trail
+---@field tries experiment.Tries
 ---@field is_skipped table<string, true> the names that the argument `skip` has left out
 ---@field is_full boolean? crashes were left out of the list
 local Survey = {
   IS_STEADY = IS_STEADY,
+  VIEW_CHANGES = VIEW_CHANGES,
+  RESTARTS = RESTARTS,
   PROMISES = { propose = true, vote = true, certificate = true, view_change = true, new_view = true },
 }
 Survey.__index = Survey
 
 ---@param c table the context
----@param trail Trail
+---@param tries experiment.Tries
 ---@return CrashSurvey
-function Survey.new(c, trail)
+function Survey.new(c, tries)
   local replicas = {}
   for _, id in ipairs(c.replicas) do
     replicas[id] = { decided = 0, sightings = {} }
@@ -60,7 +65,7 @@ function Survey.new(c, trail)
   end
   local survey = { replicas = replicas, crashes = {}, by_point = {}, is_usual = {}, top = 0, decisions = 0 }
   survey.decided_at, survey.is_thorough = c.now, c.args.every
-  survey.trail, survey.is_skipped = trail, {}
+  survey.tries, survey.is_skipped = tries, {}
   return setmetatable(survey, Survey)
 end
 
@@ -91,15 +96,15 @@ function Survey:add_crashes(c, sighting)
   for _, loss in ipairs(sighting.losses) do
     local name = ("%s: %s, %s"):format(sighting.situation, sighting.point, loss)
     local is_skipped = c.args.skip ~= "" and name:find(c.args.skip, 1, true)
-    local is_chosen = name:find(c.args.only, 1, true) and (not self.trail.is_aimed or self.trail:is_wanted(name))
+    local is_chosen = name:find(c.args.only, 1, true) and (not self.tries.is_aimed or self.tries:is_wanted(name))
     local is_new = is_chosen and not here[loss]
     if is_new and is_skipped then
       self.is_skipped[name] = true
     elseif is_new and #self.crashes == CRASHES_MAX then
       self.is_full = true
     elseif is_new then
-      here[loss] = setmetatable({ name = name, loss = loss, seen_after = self.decisions }, { __index = sighting })
-      here[loss].is_tried = self.trail:is_tried(name)
+      here[loss] = setmetatable({ name = name, loss = loss }, { __index = sighting })
+      here[loss].is_wanted = self.tries:is_wanted(name) or self.tries:is_wanted(STAGES[sighting.situation] or name)
       self.by_point[sighting.key] = here
       table.insert(here, here[loss])
       table.insert(self.crashes, here[loss])
@@ -182,7 +187,7 @@ function Survey:note_point(c, e, is_listing, cause)
     local sighting = { key = key, situation = situation, point = point, follows_promise = has_promised, cause = cause }
     sighting.losses = list_losses(c, e, situation, point, has_spoken)
     -- A fix that adds a sync makes some crashes equal to others, but its test must still make them.
-    if self.trail.is_aimed and e.when == "after" then sighting.losses = EVERY_LOSS end
+    if self.tries.is_aimed and e.when == "after" then sighting.losses = EVERY_LOSS end
     if situation == "decision" and self.is_usual[call] then
       table.insert(r.sightings, sighting)
     else

@@ -3,7 +3,7 @@
 -- failure. Only crashes in a recovery or a catch-up follow each other directly.
 local Survey = schedule.use "crash_survey"
 local lists = require "lists"
-local Trail = require "attacks.lib.trail"
+local Tries = require "experiment.tries"
 local states, traffic = require "experiment.states", require "probes.lib.traffic"
 
 local DOWN = 0.02 -- seconds
@@ -14,9 +14,9 @@ local MISSES_MAX = 2 -- stagings that reach nothing new, after which their crash
 local SERIES_MAX = 24 -- crashes in recoveries and catch-ups before the replica must be back
 local STALL_TIMEOUTS = 2 -- view timeouts for which a restarted replica is left alone with its promise
 local STALL = "the others must not decide yet" -- the name of a hold
--- The trail's names for the kills that bring a recovery or a catch-up about, and for two stages of the walk.
+-- The names of the kills that bring a recovery or a catch-up about, and of the stages of the walk.
 local RESTART, LATE_RESTART = "a kill and a restart", "a kill and a late restart"
-local DECISIONS, VIEW_CHANGES = "the crashes in a decision", "the crashes in a view change"
+local RARE, VIEW_CHANGES, RESTARTS = "the wait for rare points", Survey.VIEW_CHANGES, Survey.RESTARTS
 local IS_STEADY = Survey.IS_STEADY
 local IS_AFTER_START = { recovery = true, ["catch-up"] = true }
 
@@ -27,7 +27,7 @@ local IS_AFTER_START = { recovery = true, ["catch-up"] = true }
 
 ---@class CrashWalk
 ---@field survey CrashSurvey
----@field trail Trail
+---@field tries experiment.Tries
 ---@field aimed_at integer? the replica that gets all aimed crashes of this round
 ---@field origin string? the name of the crash that began the present series
 ---@field accepts (fun(crash: Crash, id: integer): boolean)? which crash to make next
@@ -46,12 +46,11 @@ local Walk = {}
 Walk.__index = Walk
 
 ---@param c table the context
----@param trail Trail?
+---@param tries experiment.Tries
 ---@return CrashWalk
-function Walk.new(c, trail)
-  trail = trail or Trail.new()
+function Walk.new(c, tries)
   premise_open(c, "the attack ended before the walk had begun")
-  return setmetatable({ survey = Survey.new(c, trail), trail = trail, is_reread = {} }, Walk)
+  return setmetatable({ survey = Survey.new(c, tries), tries = tries, is_reread = {} }, Walk)
 end
 
 -- ---- events ----
@@ -62,7 +61,7 @@ function Walk:crash(c, id, crash)
   else
     c:kill(id)
   end
-  self.is_in_series, self.aimed_at = self.victim ~= nil, self.trail.is_aimed and id or nil
+  self.is_in_series, self.aimed_at = self.victim ~= nil, self.tries.is_aimed and id or nil
   self.victim, self.is_down, self.latest, self.accepts = id, true, crash, nil
   self.cause = crash and IS_STEADY[crash.situation] and crash or nil
   self.is_stalled = crash and crash.follows_promise and not crash.is_tried
@@ -72,7 +71,7 @@ function Walk:crash(c, id, crash)
   if not crash then return end
   c:note(("replica %d crashes in a %s"):format(id, crash.name))
   crash.is_tried = true
-  self.trail:begin(c, crash.name, id, self.is_in_series and self.origin or nil)
+  self.tries:make(c, crash.name, id, self.is_in_series and self.origin or nil)
   if not self.is_in_series then self.origin = crash.name end
 end
 
@@ -195,7 +194,7 @@ end
 
 -- ---- the situations ----
 
-local function is_open(crash) return not crash.is_tried and (crash.misses or 0) < MISSES_MAX end
+local function is_open(crash) return crash.is_wanted and not crash.is_tried and (crash.misses or 0) < MISSES_MAX end
 
 function Walk:find_open(situations)
   return lists.find(self.survey.crashes, function(crash) return situations[crash.situation] and is_open(crash) end)
@@ -212,22 +211,23 @@ end
 function Walk:find_next_aim(situations)
   local is_tried = {}
   for _, crash in ipairs(self.survey.crashes) do
-    is_tried[Trail.clean(crash.name)] = crash.is_tried
+    is_tried[Tries.clean(crash.name)] = crash.is_tried
   end
-  return lists.find(self.trail.aims, function(aim) return situations[aim:match("^[^:]*")] and not is_tried[aim] end)
+  return lists.find(self.tries.names, function(aim) return situations[aim:match("^[^:]*")] and not is_tried[aim] end)
 end
 
--- Whether crashes in these situations may be left to try. Without aims, a new point can come at any time.
-function Walk:may_have_open(situations) return not self.trail.is_aimed or self:find_next_aim(situations) end
+-- Whether crashes in these situations may be left to try. In a whole stage, a new point can come at any time.
+function Walk:may_have_open(situations, stage) return self.tries:is_wanted(stage) or self:find_next_aim(situations) end
 
 function Walk:walk_decisions(c)
   local function accepts(crash)
-    if self.trail.is_aimed then return Trail.clean(crash.name) == self:find_next_aim(IS_STEADY) end
+    if self.tries.is_aimed then return Tries.clean(crash.name) == self:find_next_aim(IS_STEADY) end
     return IS_STEADY[crash.situation] and is_open(crash)
   end
-  while not self.failure and self:may_have_open(IS_STEADY) do
-    if self.trail:get_earlier(DECISIONS) and not self:find_open(IS_STEADY) then return end
-    if not self:await_crash(c, accepts, c.args.patience) then return self.trail:set_passed(DECISIONS, true) end
+  while not self.failure and self:may_have_open(IS_STEADY, RARE) do
+    if not self:await_crash(c, accepts, c.args.patience) then
+      return self.tries:settle(RARE, not self.failure and "done" or nil)
+    end
     self:restart(c)
   end
 end
@@ -251,12 +251,11 @@ end
 
 function Walk:walk_view_changes(c)
   local misses, situations = 0, { ["view change"] = true }
-  if self.trail:get_earlier(VIEW_CHANGES) then return end
+  self.tries:settle(VIEW_CHANGES, "done")
   repeat
-    if not self:may_have_open(situations) then return end
+    if not self:may_have_open(situations, VIEW_CHANGES) then return end
     misses = self:stage_view_change(c) and 0 or misses + 1
   until self.failure or misses == MISSES_MAX or misses > 0 and not self:find_open(situations)
-  self.trail:set_passed(VIEW_CHANGES, not self.failure and not self.trail.has_crash)
 end
 
 -- Repeats the cause, or else kills a backup. Returns whether the recovery or the catch-up had a crash.
@@ -264,9 +263,10 @@ function Walk:stage_restart(c, cause, lags)
   local is_repeated = cause and self:await_crash(c, function(crash) return crash == cause end, c.args.patience)
   if not is_repeated then
     self.origin = lags and LATE_RESTART or RESTART
-    if self.trail:get_earlier(self.origin) == "failed" then return false end
+    local is_wanted = self.tries:is_wanted(self.origin) or self.tries:is_wanted(RESTARTS)
+    if self.tries.is_given and not is_wanted then return false end
     self:crash(c, self.aimed_at or c:backups()[1] or 0)
-    self.trail:begin(c, self.origin, self.victim)
+    self.tries:make(c, self.origin, self.victim)
   end
   if lags then self:await_decisions(c, LAG) end
   local id, crashes = self.victim, -1
@@ -286,10 +286,10 @@ function Walk:count_miss(aim)
 end
 
 function Walk:walk_restarts(c)
-  local trail = self.trail
-  if not trail.is_aimed or trail:is_wanted(LATE_RESTART) then self:stage_restart(c, nil, true) end
-  local needs_restart = trail.is_aimed and trail:is_wanted(RESTART) or trail:get_earlier(LATE_RESTART) == "failed"
-  if needs_restart and not self.failure then self:stage_restart(c, nil, false) end
+  local tries = self.tries
+  tries:settle(RESTARTS, "done")
+  if tries:is_wanted(RESTARTS) or tries:is_wanted(LATE_RESTART) then self:stage_restart(c, nil, true) end
+  if tries.names[1] and tries:is_wanted(RESTART) and not self.failure then self:stage_restart(c, nil, false) end
   while not self.failure do
     local aim = self:find_open(IS_AFTER_START)
     if not aim then return end
@@ -301,18 +301,15 @@ local function has_proposals(c)
   return lists.any(c.types, function(row) return row.kind == "propose" end)
 end
 
--- Once an earlier run has walked the decisions, only the recoveries need some of their crashes again.
 function Walk:walk_situations(c)
-  local is_walked = self.trail:get_earlier(DECISIONS)
-  if not is_walked then self:walk_decisions(c) end
+  self:walk_decisions(c)
   if not self.failure and has_proposals(c) then self:walk_view_changes(c) end
-  if is_walked then self:walk_decisions(c) end
   if not self.failure then self:walk_restarts(c) end
   if not self.failure and self:find_open(IS_STEADY) then self:walk_decisions(c) end
 end
 
 function Walk:repeat_aims(c)
-  for _ = 2, Trail.ROUNDS do
+  for _ = 2, Tries.ROUNDS do
     if self.failure or not self.origin then return end
     for _, crash in ipairs(self.survey.crashes) do
       crash.is_tried, crash.misses = false, 0
@@ -328,7 +325,7 @@ function Walk:run(c)
   self:await_decisions(c, SURVEYED)
   if self.survey.decisions == 0 then self.failure = "the cluster decided nothing" end
   self:walk_situations(c)
-  if self.trail.is_aimed then self:repeat_aims(c) end
+  if self.tries.is_aimed then self:repeat_aims(c) end
   self.is_complete = not self.failure
   c:finish()
 end
@@ -350,7 +347,7 @@ function Walk:report(c)
     premise_open(c, "the attack ended before the walk did; %s", text)
   elseif self.survey.is_full then
     premise_open(c, "the replicas have more crash points than the walk can list; choose some with `only`; %s", text)
-  elseif result.tried == 0 and not self.trail.is_aimed and not self.trail.is_continued then
+  elseif result.tried == 0 and not self.tries.names[1] then
     local is_filtered = c.args.only ~= "" or c.args.skip ~= ""
     local without_files = "this attack crashes replicas while they write to disk, but no replica wrote a file. "
       .. "A write through mmap counts only if the replica syncs it"
@@ -360,35 +357,39 @@ function Walk:report(c)
   end
 end
 
-function Walk:list_untried(c)
-  local names = {}
-  for _, crash in ipairs(self.survey.crashes) do
-    if not self.trail:is_tried(crash.name) and (crash.misses or 0) < MISSES_MAX then table.insert(names, crash.name) end
-  end
-  if has_proposals(c) and not self.trail:is_tried(VIEW_CHANGES) then table.insert(names, VIEW_CHANGES) end
-  if not self.trail:is_tried(LATE_RESTART) then table.insert(names, LATE_RESTART) end
-  return names
+-- A point of a recovery or a catch-up may come only after the same crash.
+local function make_offer(crash)
+  local kill = crash.situation == "catch-up" and LATE_RESTART or RESTART
+  local after = IS_AFTER_START[crash.situation] and (crash.cause and crash.cause.name or kill) or nil
+  return { name = crash.name, follows = after, is_due = true }
 end
 
--- The next run may see a point of a recovery only after the same crash. If that one is rare, it must wait for it.
-function Walk:reopen_causes()
-  for _, crash in ipairs(self.survey.crashes) do
-    local cause = is_open(crash) and crash.cause
-    if cause then self.trail:set_passed(cause.name, false) end
-    if cause and cause.seen_after > SURVEYED then self.trail:set_passed(DECISIONS, false) end
+-- The stages come first, so that no crash of theirs is tried by its name before.
+function Walk:list_rest(c)
+  local rest = {}
+  for _, stage in ipairs { RARE, RESTARTS, has_proposals(c) and VIEW_CHANGES or nil } do
+    if self.tries:is_wanted(stage) and not self.tries:is_tried(stage) then table.insert(rest, { name = stage }) end
   end
+  for _, crash in ipairs(lists.filter(self.survey.crashes, is_open)) do
+    table.insert(rest, make_offer(crash))
+  end
+  return rest
 end
 
----Call it after `report`.
+---Call it after `report`. A batch also offers the crashes that it has seen, but was not given.
 ---@param c table the context
-function Walk:report_trail(c)
-  local untried, skipped = self.failure and self:list_untried(c) or {}, {}
-  for name in pairs(self.survey.is_skipped) do
-    table.insert(skipped, name)
+function Walk:report_tries(c)
+  local tries = self.tries
+  if c.args.skip ~= "" then tries:set_skipped(c.args.skip, lists.keys(self.survey.is_skipped)) end
+  if self.failure then tries:blame_latest() end
+  for _, crash in ipairs(self.survey.crashes) do
+    if tries.has_crash and not tries:is_tried(crash.name) then crash.is_tried = false end
   end
-  if c.args.skip ~= "" then self.trail:set_skipped(c.args.skip, skipped) end
-  if #untried > 0 and not self.trail.is_aimed then self:reopen_causes() end
-  self.trail:report(c, untried)
+  tries:offer(
+    c,
+    lists.map(self.survey.crashes, function(crash) return not crash.is_wanted and make_offer(crash) or nil end)
+  )
+  tries:report(c, not self.is_complete and self:list_rest(c) or nil)
 end
 
 return Walk

@@ -1,10 +1,11 @@
 -- The handlers of the attacks blackout and power-loss that cut the power just after a reply. If no reply passes
 -- turncoat, a decision stands for it. The attack has the arguments lose, down, times and inside.
-local Trail = require "attacks.lib.trail"
+local Tries = require "experiment.tries"
 local cuts = {}
 
 local RESTED = 2 -- sequence numbers that a victim decides before its power is cut
-local BETWEEN = "a loss of power between writes" -- the trail's name for those after a message or a decision
+-- The names of two points: the losses after a message or a decision, and all those inside writes.
+local BETWEEN, INSIDE = "a loss of power between writes", "the losses of power inside writes"
 
 ---Cuts the power now. Unless the argument `lose` says otherwise, the first cut loses all unsynced data.
 ---@param c table the context
@@ -12,7 +13,7 @@ local BETWEEN = "a loss of power between writes" -- the trail's name for those a
 function cuts.power_off(c, victims)
   local s = c.state
   s.cuts = (s.cuts or 0) + 1
-  if s.trail then s.trail:begin(c, BETWEEN) end
+  if s.tries then s.tries:make(c, BETWEEN) end
   for _, id in ipairs(victims) do
     c:power_off(id, c.args.lose == "" and s.cuts == 1 and "all" or c.args.lose)
   end
@@ -26,32 +27,39 @@ end
 ---@param is_free fun(): boolean
 function cuts.go_inside(c, node, victims, seconds, is_free)
   local s = c.state
-  local trail = s.trail or Trail.new()
-  if not c.args.inside or #trail.aims == 1 and trail:is_wanted(BETWEEN) then return end
-  s.inside = s.inside or schedule.use "write_cuts".start(c, node, victims, is_free, trail)
+  local tries = s.tries or Tries.new()
+  if not c.args.inside or #tries.names == 1 and tries:is_wanted(BETWEEN) then return end
+  s.inside = s.inside or schedule.use "write_cuts".start(c, node, victims, is_free, tries, tries:is_wanted(INSIDE))
   s.inside:take_turn(c, seconds)
 end
 
----Call it first in an attack with the arguments `point` and `done`. If these leave only losses inside writes, it starts
----those, and sets c.state.is_inside_only.
+---Call it first in an attack with the arguments `point` and `cells`. If these leave only losses inside writes, it
+---starts those, and sets c.state.is_inside_only.
 ---@param c table the context
 ---@param node integer whose writes count then
 ---@param victims integer[]
-function cuts.follow_trail(c, node, victims)
+function cuts.read_points(c, node, victims)
   local s = c.state
-  s.trail = Trail.new(c.args)
-  s.is_inside_only = not s.trail:is_wanted(BETWEEN)
+  s.tries = Tries.new(c.args)
+  s.is_inside_only = not s.tries:is_wanted(BETWEEN)
   if not s.is_inside_only then return end
   premise_shown(c, "only losses of power inside writes were left to try")
   cuts.go_inside(c, node, victims, 0, function() return true end)
 end
 
 ---@param c table the context
-function cuts.report_trail(c)
-  local s = c.state
-  local is_unfinished = c.args.inside and (not s.inside or s.inside.left > 0 or s.trail.has_crash)
-  if is_unfinished and s.cuts and not s.trail.is_aimed then s.trail:set_passed(BETWEEN, s.cuts == c.args.times) end
-  s.trail:report(c, is_unfinished and { "the further losses of power inside writes" } or {})
+function cuts.report(c)
+  local s, tries = c.state, c.state.tries
+  local has_list = s.inside and s.inside:has_list()
+  if has_list then tries:settle(INSIDE, "done") end
+  local is_finished = not c.args.inside or s.inside and s.inside.left == 0 and not tries.has_crash
+  if is_finished or tries.is_aimed or #tries.names == 1 and tries:is_wanted(BETWEEN) then return tries:report(c) end
+  local rest = {}
+  if tries:is_wanted(INSIDE) then rest = has_list and s.inside:list_rest(c) or { { name = INSIDE } } end
+  if s.cuts and s.cuts < c.args.times then tries:settle(BETWEEN, nil) end
+  tries:blame_latest()
+  if tries:is_wanted(BETWEEN) and not tries:is_tried(BETWEEN) then table.insert(rest, { name = BETWEEN }) end
+  tries:report(c, rest)
 end
 
 ---@param c table the context

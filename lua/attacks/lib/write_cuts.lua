@@ -2,7 +2,7 @@
 -- decision a program has usually synced everything, so no record is torn and no commit is half done.
 --
 -- The calls of one decision are listed first. The losses then take those points in turn, the most promising first.
-local points = schedule.use "crash_points"
+local lists, points = require "lists", schedule.use "crash_points"
 
 local RESTED = 2 -- decisions of the replica between a start and its next loss of power
 local TRIES = 3 -- decisions in which a chosen point may come
@@ -13,7 +13,8 @@ local HAND_OVER, TEAR, OTHER = 1, 2, 3
 ---@class WriteCuts
 ---@field node integer whose calls count
 ---@field victims integer[] that lose power
----@field trail Trail
+---@field tries experiment.Tries
+---@field takes_any boolean it chooses among all points, and not only among the named ones
 ---@field left integer losses
 ---@field is_free fun(): boolean whether the rest of the attack allows a loss now
 ---@field decided integer the replica's latest sequence number
@@ -21,7 +22,7 @@ local HAND_OVER, TEAR, OTHER = 1, 2, 3
 ---@field decisions integer since its start, or since the target was chosen
 ---@field round Round?
 ---@field listed table<integer, string[]>? the untried points of each rank; nil: the list has not begun
----@field earlier integer? how many points the list lacks because earlier runs have tried them
+---@field targets string[] all so far
 ---@field is_listing boolean?
 ---@field program string? of the latest call
 ---@field target string?
@@ -38,13 +39,14 @@ local function prolong(c, seconds) c:prolong(math.min((seconds or 0) + c.start_t
 ---@param node integer
 ---@param victims integer[]
 ---@param is_free fun(): boolean
----@param trail Trail
+---@param tries experiment.Tries
+---@param takes_any boolean
 ---@return WriteCuts
-function Cuts.start(c, node, victims, is_free, trail)
+function Cuts.start(c, node, victims, is_free, tries, takes_any)
   local cuts = { node = node, victims = victims, left = c.args.times, is_free = is_free, decisions = 0 }
   cuts.decided, cuts.top = c:decided(node) or 0, 0
-  cuts.trail = trail
-  if trail.is_aimed then cuts.left = trail.ROUNDS * #trail.aims end
+  cuts.tries, cuts.takes_any, cuts.targets = tries, takes_any, {}
+  if not takes_any then cuts.left = (tries.is_aimed and tries.ROUNDS or 1) * #tries.names end
   c:watch_writes(node)
   return setmetatable(cuts, Cuts)
 end
@@ -67,17 +69,36 @@ function Cuts:finish(c)
   c:prolong(0)
 end
 
-function Cuts:choose_target(c)
-  if self.left <= 0 then return self:finish(c) end
+-- Removes the next point from the list, and returns whether there was one.
+function Cuts:draw_target(c)
   for rank = HAND_OVER, OTHER do
     local list = self.listed[rank]
-    if #list > 0 then
+    if #list > 0 and self.left > 0 then
       self.target = table.remove(list, c:random("point " .. self.left, #list))
       self.is_tear, self.decisions = rank == TEAR, 0
-      return
+      table.insert(self.targets, self.target)
+      return true
     end
   end
-  self:finish(c)
+  return false
+end
+
+function Cuts:choose_target(c)
+  if not self:draw_target(c) then self:finish(c) end
+end
+
+---@return boolean
+function Cuts:has_list() return self.listed ~= nil and not self.is_listing end
+
+---Call it if the attack has ended early, and the points are listed.
+---@param c table the context
+---@return experiment.Offer[] rest those that it would still have taken
+function Cuts:list_rest(c)
+  if self.target then self.left = self.left - 1 end
+  while self:draw_target(c) do
+    self.left = self.left - 1
+  end
+  return lists.map(self.targets, function(name) return not self.tries:is_tried(name) and { name = name } or nil end)
 end
 
 ---@param c table the context
@@ -90,15 +111,16 @@ function Cuts:handle_decision(c, e)
   self.decisions, self.round = self.decisions + 1, points.begin("decision", REPEATS_MAX)
   prolong(c)
   if self.is_listing then
-    self.is_listing, self.left = false, self.left - self.earlier
+    self.is_listing = false
     self:choose_target(c)
   elseif self.target and self.decisions >= TRIES then
     self.left = self.left - 1
+    self.tries:settle(self.target, "missed")
     self:choose_target(c)
   elseif not self.target and self.decisions >= RESTED and self.listed then
     self:choose_target(c)
   elseif not self.target and self.decisions >= RESTED then
-    self.listed, self.is_listing, self.earlier = { {}, {}, {} }, true, 0
+    self.listed, self.is_listing = { {}, {}, {} }, true
   end
 end
 
@@ -111,15 +133,14 @@ function Cuts:list_point(c, e, point)
   elseif e.call == "write" and (c.args.lose == "" or c.args.lose == "torn") then
     rank = TEAR
   end
-  if self.trail:get_earlier(point) then self.earlier = self.earlier + 1 end
-  if not self.trail:is_wanted(point) then return end
-  for _ = 1, self.trail.is_aimed and self.trail.ROUNDS or 1 do
+  if not self.takes_any and not self.tries:is_wanted(point) then return end
+  for _ = 1, self.tries.is_aimed and self.tries.ROUNDS or 1 do
     table.insert(self.listed[rank], point)
   end
 end
 
 function Cuts:cut_power(c)
-  self.trail:begin(c, self.target)
+  self.tries:make(c, self.target)
   for _, id in ipairs(self.victims) do
     c:power_off(id, self.is_tear and "torn" or c.args.lose)
   end

@@ -4,7 +4,9 @@
 #include "sweep.h"
 
 #include "proxy/base/virtual.h"
+#include "proxy/base/words.h"
 #include "proxy/run/run.h"
+#include "proxy/runner/sources/cells/cells.h"
 #include "proxy/runner/sources/outcome.h"
 #include "reports/ci/ci.h"
 #include "reports/document/idioms.h"
@@ -24,9 +26,50 @@
 
 /* ---- the spec ---- */
 
+/* The scenario's attack if it walks, and these options leave the choice of its points open; else NULL. A cluster that
+ * cannot be renewed gets one run. Valid until the next call. */
+static const struct tc_script_info *find_walk(const struct tc_arguments *a, const struct tc_scenario *scenario)
+{
+    static struct tc_script_info attack;
+    struct tc_error ignored = {0}; /* a run reports it */
+    char path[TC_PATH_MAX];
+    uint64_t times = 1;
+    bool is_attack = false;
+    for (uint32_t i = 0; i < scenario->arg_count; i++) {
+        const char *arg = scenario->args[i];
+        if ((strncmp(arg, "point=", 6) == 0 || strncmp(arg, "cells=", 6) == 0) && arg[6])
+            return NULL;
+    }
+    if (tc_arguments_has(a, TC_OPTION_RUN_DIR) || tc_arguments_has(a, TC_OPTION_DRY_RUN) ||
+        tc_arguments_u64(a, TC_OPTION_TIMES, 1, &times, &ignored) < 0 || times > 1 || !scenario->attack[0] ||
+        !tc_command_can_renew(a, &scenario->cluster) ||
+        tc_script_find(tc_command_lua_dir(a), "attacks", scenario->attack, path, &ignored) < 0 ||
+        tc_script_describe(tc_command_lua_dir(a), path, &attack, &is_attack, &ignored) < 0 || !is_attack)
+        return NULL;
+    for (uint32_t i = 0; i < attack.arg_count; i++)
+        if (strcmp(attack.args[i].name, "cells") == 0 && tc_script_has_tag(&attack, "walk"))
+            return &attack;
+    return NULL;
+}
+
 bool tc_command_is_walk(const struct tc_arguments *a, const struct tc_scenario *scenario)
 {
-    return false;
+    return find_walk(a, scenario) != NULL;
+}
+
+static void describe_walk(const struct tc_arguments *a, const struct tc_run_request *request, json_t *spec)
+{
+    const struct tc_script_info *attack = find_walk(a, request->scenario);
+    TC_AUTO(tc_buf) summary = {0};
+    if (!attack)
+        return;
+    tc_buf_escape(&summary, TC_ESCAPE_TERMINAL, attack->summary);
+    tc_json_set_text(spec, "source", tc_cells_source.name);
+    tc_json_set(spec, "has_survey", json_boolean(tc_script_has_tag(attack, "survey")));
+    tc_json_set(spec, "waives_rest", json_boolean(tc_list_has(request->scenario->waive, "walk")));
+    tc_json_set(spec, "head",
+                json_sprintf("attack    %s\nseed      %s · %s\n", tc_buf_get(&summary), tc_json_string(spec, "seed"),
+                             request->world->label));
 }
 
 static json_t *list_words(const struct tc_arguments *a, const char *date)
@@ -71,6 +114,7 @@ json_t *tc_command_describe_run(const struct tc_arguments *a, struct tc_error *e
                   tc_command_can_renew(a, &scenario.cluster), "times", tc_json_count(times), "is_inside", is_inside,
                   "prunes", !is_inside && request.drop_logs, "content", json_sprintf("%016" PRIx64, content));
     tc_command_set_seed(spec, request.seed, date);
+    describe_walk(a, &request, spec);
     return spec;
 }
 
@@ -157,7 +201,8 @@ static void print_walk(const struct tc_arguments *a, const json_t *result, const
     TC_AUTO(tc_summary) s = {0};
     TC_AUTO(tc_buf) text = {0};
     struct tc_document document;
-    if (run && tc_summary_outcome(tc_json_integer(run, "exit")) == tc_summary_outcome(code))
+    const bool is_telling = code != 0 || json_array_size(outcomes) == 1; /* a pass is that of all runs */
+    if (run && is_telling && tc_summary_outcome(tc_json_integer(run, "exit")) == tc_summary_outcome(code))
         tc_summary_of_run(&s, run);
     else if (code == 0)
         tc_buf_add(&s.headline, "the replicas behaved as expected in every run of the attack");

@@ -8,6 +8,7 @@
 #include "proxy/base/files/files.h"
 #include "proxy/base/random.h"
 #include "proxy/run/run.h"
+#include "proxy/runner/sources/cells/cells.h"
 #include "proxy/runner/sources/draws/draws.h"
 #include "proxy/runner/sources/probe/probe.h"
 #include "proxy/runner/sources/suite/suite.h"
@@ -32,7 +33,7 @@
 #define INCONCLUSIVE 3
 
 static const struct tc_test_source *const sources[] = {
-    &tc_list_source, &tc_probe_source, &tc_draws_source, &tc_suite_source, &tc_sweep_source, NULL,
+    &tc_list_source, &tc_cells_source, &tc_probe_source, &tc_draws_source, &tc_suite_source, &tc_sweep_source, NULL,
 };
 
 struct command {
@@ -205,6 +206,8 @@ static int publish_result(const struct command *c, json_t *result, struct tc_err
     tc_json_set_text(result, "missing", c->request.lost);
     if (c->request.lost && tc_json_integer(result, "exit") == 0)
         tc_json_set(result, "exit", json_integer(INCONCLUSIVE));
+    if (tc_json_is(result, "source", tc_cells_source.name)) /* the runs' own results have the verdict */
+        (void)tc_json_save(c->dir, "walk.json", result, &(struct tc_error){0});
     if (tc_json_has(result, "outcomes"))
         return tc_command_show_runs(a, result, err);
     const int code = tc_result_exit_code(result);

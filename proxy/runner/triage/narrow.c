@@ -36,7 +36,7 @@
 #define STEADY       "decision: "
 
 /* The arguments that say what a walk tries. A point takes their place. */
-static const char *const replaced[] = {POINT, "cells=", "done="};
+static const char *const replaced[] = {POINT, "cells="};
 
 static bool has_prefix(const char *text, const char *prefix)
 {

@@ -1,16 +1,17 @@
--- The scheduler of experiments. It makes one after the other on the same cluster, because a start costs more than most
--- experiments do.
+-- Makes one experiment after the other on the same cluster, because a start costs more than most experiments do.
 --
---   local walk = Walk.new(c, trail, { is_whole = false, selects = function(cell) return true end })
---   walk:run()       -- in the attack's `run`
---   walk:report()    -- in `on_end`
+--   local batch = Batch.new(c, tries, { selects = function(cell) return true end })
+--   batch:run()                          -- in the attack's `run`
+--   tries:report(c, batch:report())      -- in `on_end`
 --
--- At each new proposal it begins the best open cell whose roles suit that slot. The first cell of a state is the state
--- alone, which shows its steps. If a leader stays and no cell suits it, a lost proposal brings the next one.
+-- At each new proposal it begins an open cell with roles that suit that slot. If a leader stays and no cell suits it, a
+-- lost proposal brings the next one.
 --
--- The walk ends early if the cluster is spent: a replica has not recovered, the traitor no longer takes part, or the
--- time of an attack is over. The trail then tells a gate what is left for a fresh cluster.
-local Agenda, History = require "experiment.agenda", require "experiment.history"
+-- The cells are those that the arguments name, or else the surveys. A survey is a state alone, which shows its steps.
+-- The cells of these steps are offered to the runner, or made here if this run is the only one.
+--
+-- The batch ends early if the cluster is spent: a replica has not recovered, or the traitor no longer takes part.
+local History, lists = require "experiment.history", require "lists"
 local Refusals, Stage = require "experiment.refusals", require "experiment.stage"
 local cells, lies, messages = require "experiment.cells", require "experiment.lies", require "experiment.messages"
 local moments = require "experiment.moments"
@@ -18,15 +19,17 @@ local shape, states, steps = require "probes.lib.shape", require "experiment.sta
 
 ---@class experiment.Options
 ---@field is_whole? boolean each cell is tried, and not only each pair of rows
+---@field only_offers? boolean other runs make the cells that a survey shows
 ---@field selects fun(cell: experiment.Rows): any which cells belong to this walk
 ---@field has_traitor? boolean without one, there are no lies
 ---@field votes_once? boolean the traitor signs no vote but its genuine one
 
----@class experiment.Walk
+---@class experiment.Batch
 ---@field private c turncoat.Context
----@field private trail Trail
+---@field private tries experiment.Tries
 ---@field private options experiment.Options
----@field private agenda experiment.Agenda
+---@field private open experiment.Cell[] neither tried nor given up
+---@field private coverage experiment.Coverage
 ---@field private history experiment.History
 ---@field private traitor? turncoat.Node
 ---@field private details table<string, experiment.Detail[]> by the name of a lie
@@ -37,16 +40,21 @@ local shape, states, steps = require "probes.lib.shape", require "experiment.sta
 ---@field private survey? experiment.Survey with a stage that has no disturbance
 ---@field private traitor_crashes integer
 ---@field private refused table<string, integer> by state: how often it was staged, from a refused proposal on
----@field private passed table<string, string[]> by state: the cells that were tried
+---@field private is_over? boolean `run` has returned
 ---@field tried_count integer
----@field private has_lied? boolean
+---@field offered_count integer cells with a disturbance
 ---@field has_disturbed? boolean one of the tried cells had a disturbance
 ---@field is_spent? boolean
----@field is_banned? boolean the cluster is spent only because the traitor no longer takes part
-local Walk = {}
-Walk.__index = Walk
+local Batch = {}
+Batch.__index = Batch
+
+---@class experiment.Coverage `experiments` in result.json
+---@field states table<string, { listed: integer, tried: integer }>
+---@field pairs table<string, boolean> whether each is covered
+---@field left? string[] the points of the argument `point` that the run did not get to
 
 ---@class experiment.Survey
+---@field began number
 ---@field steps experiment.Step[]
 ---@field refusals? experiment.Refusals
 ---@field proposal? turncoat.Message of the traitor
@@ -56,11 +64,12 @@ local REPEATED_MAX = 2 -- aims
 local RARE_SLOTS = 64 -- that pass until a rare state which has come once is given up
 local ABSENCE_SLOTS = 8 -- for which the traitor may be no member, since the members of some chains take turns
 local SECONDS_MAX = 3000 -- after which no experiment begins, since c:prolong adds at most an hour
+local ALONE, GIVEN, LIED = 0, 1, 2 -- the weights of a batch for the premise of its walk
 local FILLER = cells.make_survey(assert(states.find "lost"))
 
 ---@param c turncoat.Context
 ---@return string? why no experiment can be made on this protocol
-function Walk.find_obstacle(c)
+function Batch.find_obstacle(c)
   if not (shape.has_kind(c, "propose") and shape.has_kind(c, "vote")) then
     return "it needs proposals and votes in `says`"
   end
@@ -73,10 +82,10 @@ local function needs_second_vote(cell)
   return cell.state.needs_traitor or cell.lie and cell.lie.source == "own" and cell.step.kind == "vote"
 end
 
----@private
+---@package
 ---@param cell experiment.Cell
 ---@return boolean
-function Walk:is_possible(cell)
+function Batch:is_possible(cell)
   local restarts = cell.incident and cell.incident.restarts or cell.moment and cell.moment.restarts
   if (restarts or cell.state.restarts) and not self.c:can "restart" then return false end
   if cell.state.is_alone and not states.has_stable_leader(self.c) then return false end
@@ -84,39 +93,90 @@ function Walk:is_possible(cell)
   return self.traitor ~= nil or not cell.lie and cell.source ~= "own" and not cell.state.needs_traitor
 end
 
+---@private
+---@param list experiment.Cell[] that are possible
+---@param seconds number that their state takes
+---@param is_kept boolean this run is to make them
+function Batch:add(list, seconds, is_kept)
+  local counts, is_covered, offers = self.coverage.states, self.coverage.pairs, {}
+  for _, cell in ipairs(list) do
+    local state = cell.state.name
+    counts[state] = counts[state] or { listed = 0, tried = 0 }
+    counts[state].listed = counts[state].listed + 1
+    for _, pair in ipairs(cell.pairs) do
+      is_covered[pair] = is_covered[pair] or false
+    end
+    local is_useful = self.options.is_whole or cell.given or cell.pairs[1]
+    if is_useful and is_kept then table.insert(self.open, cell) end
+    if is_useful and self.options.only_offers and not cell.given then
+      offers[#offers + 1] = cells.make_offer(self.c, cell, seconds)
+      offers[#offers].is_due = self.options.is_whole or nil
+      self.offered_count = self.offered_count + (cell.step and 1 or 0)
+    end
+  end
+  self.tries:offer(self.c, offers)
+end
+
+---A bug may need certain replicas in its roles, so a few aims are tried in as many slots as there are replicas.
 ---@param c turncoat.Context
----@param trail Trail
+---@param tries experiment.Tries
+---@return experiment.Cell[]
+local function list_named(c, tries)
+  local list = {}
+  for round = 1, tries.is_aimed and #tries.names <= REPEATED_MAX and c.n or 1 do
+    for _, name in ipairs(tries.names) do
+      local cell = cells.parse(c, name)
+      if cell and (round == 1 or not cell.detail) then table.insert(list, cell) end
+    end
+  end
+  return list
+end
+
+---@param c turncoat.Context
+---@param tries experiment.Tries
 ---@param options experiment.Options
----@return experiment.Walk
-function Walk.new(c, trail, options)
-  local self = setmetatable({ c = c, trail = trail, options = options, history = History.new(c) }, Walk)
-  self.agenda, self.details, self.leaders = Agenda.new(options.is_whole or trail.is_aimed), {}, {}
-  self.refused, self.passed, self.tried_count, self.traitor_crashes = {}, {}, 0, 0
+---@return experiment.Batch
+function Batch.new(c, tries, options)
+  local self = setmetatable({ c = c, tries = tries, options = options, history = History.new(c) }, Batch)
+  self.open, self.coverage = {}, { states = {}, pairs = {} }
+  self.details, self.leaders, self.refused = {}, {}, {}
+  self.tried_count, self.offered_count, self.traitor_crashes = 0, 0, 0
   if options.has_traitor and c.f > 0 then
     local traitor = c.traitors[1] or c:traitor(c:leader())
     self.traitor = c:betray(traitor) and traitor or nil
   end
-  -- A bug may need certain replicas in its roles, so a few aims are tried in as many slots as there are replicas.
-  for round = 1, #trail.aims <= REPEATED_MAX and c.n or 1 do
-    for _, aim in ipairs(trail.aims) do
-      local cell = cells.parse(c, aim)
-      if cell and self:is_possible(cell) and (round == 1 or not cell.detail) then self.agenda:add(cell) end
-    end
-  end
-  for _, state in ipairs(trail.is_aimed and {} or states.list) do
-    local survey = cells.make_survey(state)
-    local is_left = trail:get_earlier(state.name) ~= "failed" and not trail:get_earlier(state.name .. " is complete")
-    if is_left and options.selects(survey) and self:is_possible(survey) then self.agenda:add(survey) end
-  end
+  local list = list_named(c, tries)
+  if not tries.names[1] then list = lists.filter(lists.map(states.list, cells.make_survey), options.selects) end
+  self:add(lists.filter(list, function(cell) return self:is_possible(cell) end), 0, true)
+  if options.only_offers then tries.start_seconds = c.now end
+  if tries.is_given or options.only_offers then tries.weight = list[1] and list[1].step and GIVEN or ALONE end
   return self
 end
 
----A disturbance that has cost a cluster would mostly do so again, and each halt takes long to judge. So a walk over the
----pairs leaves it out from then on, and reports its pairs as open. The trail remembers that under this name.
----@param cell experiment.Cell with a disturbance
----@return string
-local function name_failure(cell)
-  return ("%s %s has failed"):format((cell.lie or cell.incident).name, cell.detail or "")
+---@private
+---@param cell experiment.Cell
+---@return integer gain 0 if it is not worth trying
+function Batch:rate(cell)
+  local is_covered, gain = self.coverage.pairs, 0
+  for _, pair in ipairs(cell.pairs) do
+    gain = gain + (is_covered[pair] and 0 or 1)
+  end
+  if self.options.is_whole or cell.given then return gain + 1 end
+  return cell.state.is_slow and is_covered[cell.pairs[1]] and 0 or gain
+end
+
+---Ends the open cells that pass the test. Void ones do not count as listed.
+---@private
+---@param test fun(cell: experiment.Cell): any
+---@param outcome experiment.Outcome
+function Batch:close(test, outcome)
+  self.open = lists.filter(self.open, function(cell)
+    if not test(cell) then return true end
+    local count = self.coverage.states[cell.state.name]
+    if outcome == "void" then count.listed = count.listed - 1 end
+    if cell.given or not cell.step then self.tries:settle(cell.given or cell.name, outcome) end
+    return false
+  end)
 end
 
 -- ---- messages ----
@@ -124,7 +184,7 @@ end
 ---@private
 ---@param cell experiment.Cell
 ---@return experiment.Role? role that the traitor needs
-function Walk:get_role(cell)
+function Batch:get_role(cell)
   if not cell.step then return cell.state.name == "steady" and self.traitor and cell.misses == 0 and "leader" or nil end
   if cell.source ~= "own" then return nil end
   return cell.step.roles[cell.misses % math.max(#cell.step.roles, 1) + 1]
@@ -134,7 +194,7 @@ end
 ---@param cell experiment.Cell
 ---@param slot experiment.Slot
 ---@return experiment.State? state nil if the roles of this slot do not suit the cell
-function Walk:begin_state(cell, slot)
+function Batch:begin_state(cell, slot)
   local c, traitor, step, role = self.c, self.traitor, cell.step, self:get_role(cell)
   if cell.fails_as_leader and traitor and slot.leader ~= traitor then return nil end
   local reports = step ~= nil and step.kind == "view_change"
@@ -154,7 +214,7 @@ end
 ---@private
 ---@param slot experiment.Slot
 ---@param proposal turncoat.Message
-function Walk:begin_stage(slot, proposal)
+function Batch:begin_stage(slot, proposal)
   local c = self.c
   if c.rounds and slot.view > c.first_round or slot.view >> 62 ~= 0 or slot.sequence >> 62 ~= 0 then return end
   for _, cell in ipairs(assert(self.offered)) do
@@ -164,9 +224,9 @@ function Walk:begin_stage(slot, proposal)
       self.stage, self.offered = stage, nil
       self.stage.has_rare_changes = self.options.is_whole
       self.stage.votes_once = self.options.votes_once
-      self.survey = not cell.step and { steps = {}, refusals = Refusals.new(state) } or nil
+      self.survey = not cell.step and { began = c.now, steps = {}, refusals = Refusals.new(state) } or nil
       self.latest = cell ~= FILLER and cell or self.latest
-      self.trail:begin(c, cell.name)
+      self.tries:mark(c, cell.name)
       return
     end
   end
@@ -176,7 +236,7 @@ end
 ---@private
 ---@param m turncoat.Message
 ---@return turncoat.Verdict?
-function Walk:route(m)
+function Batch:route(m)
   local c = self.c
   if m.from >= c.n or m.to >= c.n or m.from == m.to then return nil end
   local is_relayed = m.decoded and messages.get_author(m) ~= m.from
@@ -206,7 +266,7 @@ end
 ---@param condition fun(): any
 ---@param seconds number
 ---@return any result
-function Walk:await(condition, seconds)
+function Batch:await(condition, seconds)
   self.c:prolong(seconds + 1, true)
   return self.c:await(condition, seconds)
 end
@@ -215,7 +275,7 @@ end
 ---@private
 ---@param offered experiment.Cell[]
 ---@return experiment.Stage?
-function Walk:await_stage(offered)
+function Batch:await_stage(offered)
   local c, limit = self.c, 2 * self.c.n + 2
   for _, cell in ipairs(offered) do
     if cell.state.is_rare and cell.step then limit = RARE_SLOTS end
@@ -241,32 +301,31 @@ end
 ---@private
 ---@param cell experiment.Cell
 ---@return integer
-function Walk:rank(cell)
-  if not cell.step then return self.options.is_whole and 3 or 1 end
+function Batch:rank(cell)
+  if not cell.step then return 1 end
   return (cell.fails_as_leader or self:get_role(cell) == "leader") and 2 or 3
 end
 
----Some programs ban a traitor for most of its lies, and each ban costs a cluster. Once a cluster was spent, the lies
----therefore come last.
+---The states take turns. A bug of any state then shows early, and each experiment meets what another state has left
+---behind.
 ---@private
----@return experiment.Cell[]
-function Walk:list_offers()
-  local function is_harmless(cell) return not cell.lie and not cell.state.is_rare end
-  local offered = self.trail.is_continued and self.agenda:list(is_harmless) or {}
-  if not offered[1] then offered = self.agenda:list() end
-  if offered[1].name == "steady" then return { offered[1] } end -- it lists the blocks
-  table.sort(offered, function(a, b) return self:rank(a) < self:rank(b) end)
-  return offered
+---@return experiment.Cell[] cells of those that need the same roles, only the best
+function Batch:list_candidates()
+  local useful = lists.filter(self.open, function(cell) return self:rate(cell) > 0 end)
+  if useful[1] and useful[1].name == "steady" then return { useful[1] } end -- it lists the blocks
+  local function rate(cell) return self:rate(cell) end
+  local best = lists.map(lists.group(useful, "cast"), function(group) return lists.best(group, rate) end)
+  best = lists.rank(best, rate)
+  best = lists.rank(best, function(cell) return -self.coverage.states[cell.state.name].tried end)
+  return lists.rank(best, function(cell) return -self:rank(cell) end)
 end
 
 ---Finds a slot for one of the open cells. Leaders that stay are replaced until each replica has led.
 ---@private
+---@param offered experiment.Cell[]
 ---@return experiment.Stage? stage nil if no slot suits
-function Walk:find_stage()
-  local offered, needs_roles = self:list_offers(), false
-  for _, cell in ipairs(offered) do
-    needs_roles = needs_roles or not cell.state.is_rare
-  end
+function Batch:find_stage(offered)
+  local needs_roles = lists.any(offered, function(cell) return not cell.state.is_rare end)
   for _ = 1, self.c.n + 1 do
     local stage = self:await_stage(offered)
     if stage then return stage end
@@ -283,23 +342,16 @@ function Walk:find_stage()
     cell.misses = cell.misses + 1
   end
   local function is_void(cell) return not cell.step and (cell.state.is_rare or cell.state.is_alone) end
-  self.agenda:remove(function(cell) return is_offered[cell.cast] and is_void(cell) end, true)
-  self.agenda:remove(function(cell) return is_offered[cell.cast] end)
-end
-
----@private
----@param cell experiment.Cell
-function Walk:cover(cell)
-  local names = self.passed[cell.state.name] or {}
-  self.passed[cell.state.name], names[#names + 1] = names, cell.step and cell.name
-  self.agenda:cover(cell)
+  self:close(function(cell) return is_offered[cell.cast] and is_void(cell) end, "void")
+  self:close(function(cell) return is_offered[cell.cast] end, "missed")
 end
 
 ---Lists the cells of a state once its steps are known.
 ---@private
 ---@param stage experiment.Stage
 ---@param survey experiment.Survey
-function Walk:list_cells(stage, survey)
+function Batch:list_cells(stage, survey)
+  local seconds = self.c.now - survey.began
   for _, lie in ipairs(lies) do
     local is_wanted = false
     for _, moment in ipairs(moments) do
@@ -309,16 +361,9 @@ function Walk:list_cells(stage, survey)
       self.details[lie.name] = lie.list_details(stage, survey.proposal)
     end
   end
-  for _, cell in ipairs(cells.list(stage.cell.state, survey.steps, self.details)) do
-    if self.options.selects(cell) and self:is_possible(cell) then
-      self.agenda:add(cell)
-      if self.trail:get_earlier(cell.name) then self:cover(cell) end
-    end
-  end
-  self.agenda:remove(function(cell)
-    if not cell.step then return false end
-    return self.trail:get_earlier(cell.name) or not self.options.is_whole and self.trail:get_earlier(name_failure(cell))
-  end)
+  local list = lists.filter(cells.list(stage.cell.state, survey.steps, self.details), self.options.selects)
+  list = lists.filter(list, function(cell) return self:is_possible(cell) end)
+  self:add(list, seconds, not self.options.only_offers)
 end
 
 ---One refusal may be an accident of timing, so the state is staged again, up to once for each replica as the leader.
@@ -326,7 +371,7 @@ end
 ---@param cell experiment.Cell
 ---@param survey experiment.Survey
 ---@return boolean is_settled
-function Walk:judge_refusal(cell, survey)
+function Batch:judge_refusal(cell, survey)
   local refuser, has_refused = survey.refusals and survey.refusals.refuser, self.refused[cell.name] ~= nil
   if not refuser and not has_refused then return true end
   self.refused[cell.name] = (self.refused[cell.name] or 0) + 1
@@ -338,53 +383,59 @@ function Walk:judge_refusal(cell, survey)
   return self.refused[cell.name] > self.c.n
 end
 
+---Whether the cell stays open for another stage.
 ---@private
 ---@param stage experiment.Stage
 ---@param outcome experiment.Outcome
-function Walk:take_outcome(stage, outcome)
-  local cell, survey = stage.cell, self.survey
-  self.has_lied = self.has_lied or stage.lie_count > 0
-  if outcome == "done" and stage.is_too_early then
-    self.trail:set_passed(cell.name, false)
-    return
-  end
-  if survey and outcome == "done" and not self:judge_refusal(cell, survey) then return end
-  if cell.state.is_alone and outcome == "done" and not cell.is_mirrored then
-    cell.is_mirrored, self.refused[cell.name] = true, nil
-    return
-  end
-  if outcome == "missed" or outcome == "void" then self.trail:set_passed(cell.name, false) end
+---@return boolean?
+function Batch:must_repeat(stage, outcome)
+  local cell = stage.cell
   if outcome == "missed" then
+    local has_roles_left = cell.source == "own" and not self.tries.is_given and cell.misses + 1 < #cell.step.roles
     cell.misses = cell.misses + 1
-    if cell.misses < math.max(MISSES_MAX, cell.source == "own" and #cell.step.roles or 0) then return end
+    return cell.misses < MISSES_MAX or has_roles_left
   end
-  -- What keeps one cell from its step or its lie does the same to its like.
-  local role = self:get_role(cell)
-  self.agenda:remove(function(other)
-    local is_void = outcome == "void"
-      and other.lie == cell.lie
-      and other.detail == cell.detail
-      and other.moment == cell.moment
-    return is_void and other.step.name == cell.step.name and other.step.situation == cell.step.situation
-  end, true)
-  self.agenda:remove(function(other)
-    if outcome ~= "missed" or not cell.step or other.step ~= cell.step then return other == cell end
-    if cell.step.name == steps.EACH then return other.lie == cell.lie end
-    return role == nil or self:get_role(other) ~= nil
-  end)
-  if outcome == "done" or outcome == "stuck" then
-    self:cover(cell)
-    self.tried_count = self.tried_count + 1
-    self.has_disturbed = self.has_disturbed or cell.step ~= nil or cell.state.is_alone
+  if outcome ~= "done" then return false end
+  if stage.is_too_early or self.survey and not self:judge_refusal(cell, self.survey) then return true end
+  if not cell.state.is_alone or cell.is_mirrored then return false end
+  cell.is_mirrored, self.refused[cell.name] = true, nil
+  return true
+end
+
+---@private
+---@param cell experiment.Cell
+---@param outcome experiment.Outcome
+function Batch:give_up(cell, outcome)
+  local is_alone = self.tries.is_aimed or cell.given and outcome == "void"
+  local key = not is_alone and cells.get_likeness(cell)[outcome]
+  self:close(function(other) return other == cell or key and cells.get_likeness(other)[outcome] == key end, outcome)
+end
+
+---@private
+---@param stage experiment.Stage
+---@param outcome experiment.Outcome
+function Batch:take_outcome(stage, outcome)
+  local cell, count = stage.cell, self.coverage.states[stage.cell.state.name]
+  if stage.lie_count > 0 and self.tries.weight then self.tries.weight = LIED end
+  if self:must_repeat(stage, outcome) then return end
+  if outcome == "missed" or outcome == "void" then
+    self:give_up(cell, outcome)
+    return
   end
-  if survey and outcome == "done" and not self.trail.is_aimed then self:list_cells(stage, survey) end
+  for _, pair in ipairs(cell.pairs) do
+    self.coverage.pairs[pair] = true
+  end
+  count.tried, self.tried_count = count.tried + 1, self.tried_count + 1
+  self.has_disturbed = self.has_disturbed or cell.step ~= nil or cell.state.is_alone
+  if self.survey and outcome == "done" and not self.tries.is_aimed then self:list_cells(stage, self.survey) end
+  self:close(function(other) return other == cell end, outcome)
 end
 
 ---Lies are made of the traitor's messages, so it must take part. Its process may have failed over its own lies, or the
 ---chain may have expelled it for them.
 ---@private
 ---@return boolean is_back
-function Walk:await_traitor()
+function Batch:await_traitor()
   local c, traitor = self.c, self.traitor
   if not traitor then return true end
   local function is_member() return c:power(traitor) > 0 end
@@ -402,54 +453,40 @@ function Walk:await_traitor()
 end
 
 ---Makes the experiments. Call it in `run`. It replaces the attack's `on_message` meanwhile.
-function Walk:run()
+function Batch:run()
   local c = self.c
   c:intercept(function(_, m) return self:route(m) end)
   local ends = c.now + SECONDS_MAX
-  while self.agenda:list()[1] and not self.is_spent do
-    if c.now > ends then
-      self.latest = nil -- it has not spent the cluster
-      break
-    end
-    local stage = self:find_stage()
-    local outcome = stage and stage:play()
-    if stage and outcome then
+  while not self.is_spent and c.now <= ends do
+    local candidates = self:list_candidates()
+    if not candidates[1] then break end
+    local stage = self:find_stage(candidates)
+    if stage then
+      local outcome = stage:play()
       c:note(("experiment %s: %s"):format(stage.cell.name, outcome))
       self:take_outcome(stage, outcome)
-      self.is_banned = outcome ~= "stuck" and not self:await_traitor()
-      self.is_spent = outcome == "stuck" or self.is_banned
+      self.is_spent = outcome == "stuck" or not self:await_traitor()
     end
   end
+  self.is_over = true
   c:intercept(nil)
 end
 
----The trail has no room for all cells of a night, so one point stands for those of a complete state.
----@private
----@param state string
-function Walk:close_state(state)
-  self.trail:set_passed(state .. " is complete", true)
-  for _, name in ipairs(self.passed[state] or {}) do
-    self.trail:set_passed(name, false)
+---Reports what was covered. If the cluster is spent or a finding has ended the attack, the latest cell is the cause.
+---@return experiment.Offer[]? rest the cells that a fresh cluster should get; nil if there are none
+function Batch:report()
+  local latest, coverage = self.latest, self.coverage
+  if latest and (self.is_spent or not self.is_over) then
+    self:close(function(cell) return cell == latest end, "stuck")
+    self.tries:settle(latest.given or latest.name, "stuck")
   end
-end
-
----Reports what was covered.
----@return string[] left the names of the cells that a fresh cluster should get
-function Walk:report()
-  local left, last = {}, self.latest
-  if last and last.step then self.trail:set_passed(name_failure(last), true) end
-  for _, state in ipairs(states.list) do
-    local open = self.agenda:list_state(state.name)
-    for _, cell in ipairs(open) do
-      if cell ~= last or not self.trail.is_aimed then left[#left + 1] = cell.name end
-    end
-    if not open[1] and not self.trail.is_aimed and self.trail:is_tried(state.name) then self:close_state(state.name) end
+  local left = lists.filter(self.open, function(cell) return self:rate(cell) > 0 end)
+  coverage.left = self.tries.is_aimed and left[1] and lists.map(left, "name") or nil
+  for state, count in pairs(coverage.states) do
+    coverage.states[state] = count.listed > 0 and count or nil
   end
-  local coverage = self.agenda:report()
-  coverage.left = self.trail.is_aimed and left[1] and left or nil
-  coverage.no_lies = self.trail.is_continued and not self.has_lied or nil
   self.c:report("experiments", coverage, "")
-  return left
+  return left[1] and lists.map(left, function(cell) return cells.make_offer(self.c, cell, 0) end)
 end
 
-return Walk
+return Batch

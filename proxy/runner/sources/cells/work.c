@@ -1,0 +1,81 @@
+/* One run of a walk, in its worker. */
+#include "cells.h"
+
+#include "proxy/base/words.h"
+#include "proxy/runner/sources/outcome.h"
+#include "reports/json.h"
+
+#include <stdlib.h>
+
+#define INCONCLUSIVE 3
+
+json_t *tc_cells_list_words(const json_t *spec, const json_t *tests)
+{
+    json_t *words = json_deep_copy(json_object_get(spec, "words"));
+    tc_argv_add(words, "--arg", tc_json_string(tests, "argument"));
+    return words;
+}
+
+static bool is_unmet(const json_t *claim)
+{
+    return claim && !tc_json_is(claim, "outcome", "shown") && !tc_json_true(claim, "waived");
+}
+
+/* The outcome that the run would have without the open claims of these names. It keeps the run's files. */
+static json_t *excuse_claims(json_t *result, const json_t *outcome, const char *names)
+{
+    static const char *const kept[] = {"dir", "unfit", "can_narrow"};
+    json_auto_t *copy = json_copy(result);
+    json_t *claims = json_array(), *claim;
+    size_t i, unmet = 0;
+    json_array_foreach(json_object_get(result, "claims"), i, claim)
+    {
+        if (is_unmet(claim) && tc_list_has(names, tc_json_string(claim, "name")))
+            continue;
+        json_array_append(claims, claim);
+        unmet += is_unmet(claim);
+    }
+    const bool has_changed = json_array_size(claims) < json_array_size(json_object_get(result, "claims"));
+    const int code = (int)tc_json_integer(outcome, "exit");
+    tc_json_set(copy, "claims", claims);
+    json_t *excused = tc_outcome_of_run(copy, code == INCONCLUSIVE && has_changed && unmet == 0 ? 0 : code, "");
+    for (i = 0; i < sizeof kept / sizeof *kept; i++)
+        json_object_set(excused, kept[i], json_object_get(outcome, kept[i]));
+    return excused;
+}
+
+static json_t *read_walk(const json_t *result)
+{
+    static const char *const names[] = {"batch", "offers", "skipped", "lacks_offers"};
+    const json_t *premise = tc_json_find(json_object_get(result, "claims"), "name", "premise");
+    json_t *walk = json_pack("{s:b, s:{}}", "shows_premise", tc_json_is(premise, "outcome", "shown"), "listed");
+    json_t *count;
+    const char *group;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        json_object_set(walk, names[i], json_object_get(result, names[i]));
+    json_object_foreach(json_object_get(json_object_get(result, "experiments"), "states"), group, count)
+    {
+        json_object_set(json_object_get(walk, "listed"), group, json_object_get(count, "listed"));
+    }
+    return walk;
+}
+
+/* Later runs take the rest of a run. One that a cell has ended with a finding has shown all the premise that it can. */
+json_t *tc_cells_make_run(const struct tc_job *job, struct tc_error *err)
+{
+    json_auto_t *words = tc_cells_list_words(job->spec, job->tests), *result = NULL;
+    const uint64_t seed = strtoull(tc_json_string(job->spec, "seed"), NULL, 0);
+    json_auto_t *whole = tc_outcome_make_run(job, words, seed, &result, err);
+    const json_t *batch = json_object_get(result, "batch");
+    if (!whole || !batch)
+        return json_incref(whole);
+    const bool has_culprit =
+        tc_json_integer(whole, "exit") == 1 && tc_json_find(json_object_get(batch, "outcomes"), "outcome", "stuck");
+    json_t *outcome = excuse_claims(result, whole, has_culprit ? "walk,premise" : "walk"), *walk = read_walk(result);
+    if (tc_json_has(batch, "weight") && is_unmet(tc_json_find(json_object_get(outcome, "claims"), "name", "premise")))
+        tc_json_set(walk, "excused", excuse_claims(result, whole, "walk,premise"));
+    if (tc_json_integer(outcome, "exit") == 0 && tc_json_true(job->spec, "prunes"))
+        tc_outcome_prune(tc_json_string(outcome, "dir"));
+    tc_json_set(outcome, "walk", walk);
+    return outcome;
+}
