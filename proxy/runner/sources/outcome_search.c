@@ -7,6 +7,8 @@
 #include "reports/result/result.h"
 #include "reports/result/violations.h"
 
+#include <stdlib.h>
+
 /* ---- probes ---- */
 
 /* Whether the question is open for want of a line that the result names. A line that is wrong is no such gap. */
@@ -108,8 +110,8 @@ json_t *tc_outcome_of_hunt(const json_t *result, const char *dir)
                           tc_json_string(rest, "why"));
     tc_json_set(outcome, "remarks", tc_result_list_remarks(result, dir));
     tc_hunt_add_effort(result, &effort);
-    tc_outcome_remark(outcome, TC_REMARK_NOTE, NULL, "seed %s: %s", tc_json_string(result, "seed"),
-                      tc_buf_get(&effort));
+    tc_outcome_remark(outcome, TC_REMARK_NOTE, NULL, "seed 0x%08llx: %s",
+                      strtoull(tc_json_string(result, "seed"), NULL, 0), tc_buf_get(&effort));
     tc_found_read(json_object_get(outcome, "findings"), &list);
     tc_found_sort(&list);
     for (uint32_t i = 0; i < list.count && tc_found_fails(&list.items[i]); i++) {

@@ -148,6 +148,8 @@ static void describe_runs(struct tc_gate *gate, const json_t *c, json_t *test)
     }
     if (tc_json_has(test, "need"))
         tc_outcome_remark(test, TC_REMARK_GAP, NULL, "%s", tc_json_string(test, "need"));
+    if (tc_json_true(c, "is_provided"))
+        json_object_set(test, "provided", replicas);
     if (json_is_string(replicas))
         tc_outcome_remark(test, TC_REMARK_REPLICAS, NULL, "%s", json_string_value(replicas));
     if (least)
@@ -185,7 +187,7 @@ json_t *tc_gate_conclude_case(struct tc_gate *gate, const json_t *c)
     json_auto_t *test = json_pack("{ss s[] s[]}", "verdict", "passed", "remarks", "results");
     json_auto_t *omissions = json_object();
     bool has_run = false;
-    copy_members(test, c, "name scenario protocol world file provided");
+    copy_members(test, c, "name scenario protocol world file");
     json_object_update(omissions, json_object_get(c, "omissions"));
     add_remarks(c, test);
     for (size_t i = 0; i < json_array_size(units); i++) {

@@ -3,7 +3,7 @@
  * settle what is left open about each finding. Beside the members of proxy/commands/cli/runner.h, the spec has:
  *
  *   name, command, started, notes, untested   as in its result
- *   cases       each has `name`, `scenario`, `entry`, `protocol`, `world`, `file`, `replicas`, `provided`, `remarks`
+ *   cases       each has `name`, `scenario`, `entry`, `protocol`, `world`, `file`, `replicas`, `is_provided`, `remarks`
  * and the `omissions` that could be foreseen. Its command is `words`, with `options` that the reports do not show.
  * `plan` has the `seed` and `rank` of each such command, and `other` if it is of the base build. `subject` is equal for
  * cases and findings of the same replicas. `track` keeps compared cases together, and `compares` is "timings" or
