@@ -40,7 +40,8 @@ static inline json_t *play_gate(json_t *spec)
 static inline json_t *make_case(const char *name, json_t *outcome)
 {
     tc_json_set_text(outcome, "seed", "0x00000001");
-    return json_pack("{so ss s[{s[o]}]}", "name", tc_json_text(name), "world", "sim", "plan", "outcomes", outcome);
+    return json_pack("{so ss s[] s[{s[o]}]}", "name", tc_json_text(name), "world", "sim", "words", "plan", "outcomes",
+                     outcome);
 }
 
 /* Appends a case with one run to a result that is written by hand, and returns that run. */

@@ -73,7 +73,7 @@ static void hold(const char *finding)
 
 static int set_up(void **state)
 {
-    spec = json_pack("{s[{ss ss}] sb}", "cases", "name", "a", "world", "sim", "keeps_files", true);
+    spec = json_pack("{s[{ss ss s[]}] sb}", "cases", "name", "a", "world", "sim", "words", "keeps_files", true);
     return 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include "proxy/base/virtual.h"
 #include "proxy/base/words.h"
+#include "proxy/nodes/start/open.h"
 #include "proxy/run/run.h"
 #include "proxy/runner/sources/cells/cells.h"
 #include "proxy/runner/sources/outcome.h"
@@ -88,8 +89,17 @@ static json_t *list_words(const struct tc_arguments *a, const char *date)
     return words;
 }
 
-/* As part of a gate, its runs lose their files with --drop-logs, and stay in its own directory with --out. Only the
- * runs themselves reach a running cluster. */
+/* Only the runs themselves reach a running cluster. Its file is read because it tells which values are secret. */
+static int load_scenario(const struct tc_arguments *a, struct tc_scenario *scenario, struct tc_error *err)
+{
+    const char *cluster = a->values[TC_OPTION_CLUSTER];
+    if (!tc_arguments_has(a, TC_OPTION_INTERCEPT))
+        return tc_command_load(a, scenario, err);
+    const int status = tc_scenario_load(tc_command_lua_dir(a), a->operands[0], scenario, err);
+    return status < 0 || !cluster ? status : tc_cluster_replace(tc_command_lua_dir(a), cluster, true, scenario, err);
+}
+
+/* As part of a gate, its runs lose their files with --drop-logs, and stay in its own directory with --out. */
 json_t *tc_command_describe_run(const struct tc_arguments *a, struct tc_error *err)
 {
     static struct tc_scenario scenario;
@@ -98,9 +108,7 @@ json_t *tc_command_describe_run(const struct tc_arguments *a, struct tc_error *e
     uint64_t times, content = 0;
     if (a->operand_count != 1 && tc_error_set(err, TC_EUSAGE, "expected one scenario to run"))
         return NULL;
-    const int status = tc_arguments_has(a, TC_OPTION_INTERCEPT)
-                           ? tc_scenario_load(tc_command_lua_dir(a), a->operands[0], &scenario, err)
-                           : tc_command_load(a, &scenario, err);
+    const int status = load_scenario(a, &scenario, err);
     if (status < 0 || tc_command_request(a, &scenario, &request, err) < 0 ||
         tc_arguments_u64(a, TC_OPTION_TIMES, 1, &times, err) < 0)
         return NULL;

@@ -243,6 +243,8 @@ static int begin_ledger(struct command *c, struct tc_error *err)
     char line[TC_SHELL_LINE_MAX];
     const struct tc_arguments *a = &c->arguments;
     tc_overrides_show_command(a->words, a->word_count, line);
+    if (tc_json_has(c->request.spec, "command")) /* it may withhold more, if the command has read no scenario */
+        (void)snprintf(line, sizeof line, "%s", tc_json_string(c->request.spec, "command"));
     json_t *plan = json_copy(c->request.spec);
     json_object_del(plan, "withheld");
     json_auto_t *head =

@@ -11,10 +11,10 @@
 
 #define NAME_BYTES 40 /* of a file's name without its checksum, so that Lua's messages show all of it */
 
-/* Takes over the reference. NULL: there is no room. */
+/* Takes over the reference. NULL: there is no room, or no file. */
 static struct tc_tracked *add_tracked(struct tc_gate *gate, json_t *file)
 {
-    struct tc_tracked *tracked = gate->tracked_count < TC_FOUND_MAX ? calloc(1, sizeof *tracked) : NULL;
+    struct tc_tracked *tracked = file && gate->tracked_count < TC_FOUND_MAX ? calloc(1, sizeof *tracked) : NULL;
     if (!tracked) {
         gate->findings.is_incomplete = true;
         json_decref(file);
