@@ -33,7 +33,7 @@
 /* A slowdown is measured against the phase before the attack. */
 static bool measures_slowdown(const json_t *spec, uint64_t run)
 {
-    return tc_draws_has_strategy(spec, run, "performance");
+    return tc_draws_has_strategy(spec, run, TC_DRAWS_MEASURED);
 }
 
 /* Before its first decision a program runs other code, and a twin needs no durable state. */

@@ -134,9 +134,12 @@ static bool add_round(struct tc_hunt *hunt, uint64_t end)
     const size_t rounds = json_array_size(json_object_get(greedy, "rounds"));
     const uint32_t actions = (uint32_t)tc_json_integer(hunt->facts, "actions");
     char name[32];
-    while (!is_below_limit(hunt, get_run(hunt, hunt->shard, end - 1)))
-        end--;
-    const uint64_t last = get_run(hunt, hunt->shard, end - 1) / tc_draws_count_strategies(hunt->spec);
+    uint64_t last = 0;
+    for (uint64_t place = hunt->place; place < end; place++) {
+        const uint64_t run = get_run(hunt, hunt->shard, place);
+        if (is_below_limit(hunt, run) && tc_draws_has_strategy(hunt->spec, run, TC_DRAWS_MEASURED))
+            last = run / tc_draws_count_strategies(hunt->spec);
+    }
     if (tc_json_true(greedy, "ended") || rounds >= tc_greedy_needs(actions, last))
         return false;
     (void)snprintf(name, sizeof name, "greedy round %zu", rounds + 1);

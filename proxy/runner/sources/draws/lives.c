@@ -210,7 +210,7 @@ static void add_slowdown(const struct life *life, json_t *outcome)
 {
     const json_t *faults = json_object_get(life->handed, "effective");
     struct tc_buf action = {0};
-    if (!tc_draws_has_strategy(life->job->spec, life->run, "performance") || tc_schedule_count(faults) != 1 ||
+    if (!tc_draws_has_strategy(life->job->spec, life->run, TC_DRAWS_MEASURED) || tc_schedule_count(faults) != 1 ||
         life->whole->slowdown < SLOW_MIN)
         return;
     tc_schedule_write_value(json_array_get(faults, 0), &action);

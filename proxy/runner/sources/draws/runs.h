@@ -25,8 +25,9 @@
 #include "proxy/run/outcome.h"
 #include "proxy/runner/triage/triage.h"
 
-#define TC_DRAWS_LIFE_OFFER 32        /* runs from which a life chooses, at most */
-#define TC_DRAWS_SCRATCH    "scratch" /* in the hunt's directory while it runs */
+#define TC_DRAWS_LIFE_OFFER 32            /* runs from which a life chooses, at most */
+#define TC_DRAWS_MEASURED   "performance" /* the strategy that measures slowdowns */
+#define TC_DRAWS_SCRATCH    "scratch"     /* in the hunt's directory while it runs */
 
 /* ---- runs.c ---- */
 

@@ -25,7 +25,6 @@
 
 #define IDLE_RUNS      32 /* of the survey */
 #define STRATEGIES_MAX 16
-#define MEASURED       "performance"
 
 static struct tc_run_request request; /* its scenario is NULL until it is loaded */
 
@@ -104,7 +103,7 @@ json_t *tc_trials_survey(const struct tc_job *job, struct tc_error *err)
         if (strategy)
             tc_json_set(json_object_get(outcome, "limits"), strategy->name,
                         json_pack("{s:s*}", "cannot", tc_adversary_cannot(strategy, get_protocol())));
-        if (tc_draws_has_strategy(job->spec, i, MEASURED))
+        if (tc_draws_has_strategy(job->spec, i, TC_DRAWS_MEASURED))
             tc_json_set(outcome, "actions", json_integer(tc_greedy_count_actions(get_protocol())));
     }
     return json_incref(outcome);
@@ -145,7 +144,7 @@ json_t *tc_trials_measure(const struct tc_job *job, struct tc_error *err)
     const struct tc_greedy_round *round = &greedy.rounds[greedy.round_count];
     uint64_t run = 0;
     assert(!greedy.ended);
-    while (!tc_draws_has_strategy(job->spec, run, MEASURED))
+    while (!tc_draws_has_strategy(job->spec, run, TC_DRAWS_MEASURED))
         run++;
     struct tc_trial *trial = open_trial(job, run, err);
     while (round == &greedy.rounds[greedy.round_count])
@@ -175,7 +174,7 @@ static uint64_t read_busy_ns(void)
 static uint64_t choose_index(const struct tc_job *job, uint64_t run)
 {
     const uint64_t earlier = run / tc_draws_count_strategies(job->spec);
-    if (!tc_draws_has_strategy(job->spec, run, MEASURED))
+    if (!tc_draws_has_strategy(job->spec, run, TC_DRAWS_MEASURED))
         return earlier;
     const struct tc_greedy greedy = unpack_greedy(job);
     return tc_greedy_index(&greedy, get_protocol(), earlier);
