@@ -15,16 +15,33 @@ env:
   REPLICA_BUILD: ""                     # the command that builds them, such as "make node"
   REPLICA_PROGRAM: ""                   # their program, such as "build/node", to try timings and new findings on the base branch too
   UPLOAD: junit.xml                     # what to upload. "out" adds all runs, with their captures, logs and working attacks, for all who can read the job
+  SHARDS: "1"                           # machines that share the gate. Several upload their ledgers, with the working attack of each finding, for a day
 jobs:
+  plan:
+    runs-on: ubuntu-24.04
+    outputs:
+      shards: ${{ steps.plan.outputs.shards }}
+      time: ${{ steps.plan.outputs.time }}
+    steps:
+      - id: plan
+        run: printf 'shards=[%s]\ntime=%s\n' "$(seq -s , "$SHARDS")" "$(date -u +%FT%TZ)" >>"$GITHUB_OUTPUT"
+
   turncoat:
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: ${{ fromJSON(needs.plan.outputs.shards) }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - &checkout
+        uses: actions/checkout@v5
         with:
           submodules: recursive
 
-      - name: Fetch turncoat
+      - &fetch
+        name: Fetch turncoat
         run: |
           if [ -n "$TURNCOAT_REPOSITORY" ]; then
             git init -q --bare .turncoat/git
@@ -32,12 +49,14 @@ jobs:
             git --git-dir .turncoat/git archive --prefix "$TURNCOAT_SOURCE/" FETCH_HEAD | tar -xf -
           fi
           test -d "$TURNCOAT_SOURCE/reports/ci" || { echo "expected TURNCOAT_REPOSITORY, or turncoat's sources in $TURNCOAT_SOURCE"; exit 64; }
-      - id: package
+      - &package
+        id: package
         uses: actions/cache/restore@v5
         with:
           path: .turncoat/package
           key: turncoat-package-ubuntu-24.04-${{ hashFiles(format('{0}/**', env.TURNCOAT_SOURCE)) }}
-      - name: Install turncoat
+      - &install
+        name: Install turncoat
         run: |
           sudo apt-get update -q
           echo "$REPLICA_PACKAGES" | xargs sudo apt-get install -y -q --no-install-recommends
@@ -56,11 +75,14 @@ jobs:
         if: github.event_name == 'schedule'
         with:
           path: .turncoat/corpus
-          key: turncoat-corpus-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: turncoat-corpus-
+          key: turncoat-corpus-${{ matrix.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: turncoat-corpus-${{ matrix.shard }}-
       - name: Gate
         env:
           BASE_BRANCH: ${{ github.base_ref || github.event.repository.default_branch }}
+          CI_NODE_INDEX: ${{ matrix.shard }}
+          CI_NODE_TOTAL: ${{ env.SHARDS }}
+          CI_PIPELINE_CREATED_AT: ${{ needs.plan.outputs.time }}
         run: |-
           bash "$TURNCOAT_SOURCE/reports/ci/run-gate" turncoat-suite.lua --junit junit.xml
       - uses: actions/cache/save@v5 # also after a gate that failed
@@ -70,10 +92,44 @@ jobs:
           key: ${{ steps.corpus.outputs.cache-primary-key }}
 
       - uses: actions/upload-artifact@v7
-        if: always()
-        with:
+        if: always() && env.SHARDS == '1'
+        with: &upload
           name: turncoat
+          overwrite: true
           path: |
             junit.xml
             ${{ env.UPLOAD }}
-            !out/*/latest/**
+            !out/*/latest*/**
+      - uses: actions/upload-artifact@v7
+        if: always() && env.SHARDS != '1'
+        with:
+          name: turncoat-shard-${{ matrix.shard }}
+          overwrite: true
+          retention-days: 1
+          path: |
+            junit.xml
+            out/gate-*/2*/tests.jsonl
+            ${{ env.UPLOAD }}
+            !out/*/latest*/**
+
+  verdict: # merges the shards; it is inconclusive if one is lost
+    needs: [plan, turncoat]
+    if: ${{ !cancelled() && needs.plan.outputs.shards != '[1]' }}
+    runs-on: ubuntu-24.04
+    steps:
+      - *checkout
+      - *fetch
+      - *package
+      - *install
+      - uses: actions/download-artifact@v7
+        with:
+          pattern: turncoat-shard-*
+          path: .turncoat/shards
+      - name: Merge
+        run: |
+          mkdir -p out
+          find .turncoat/shards -maxdepth 2 -name out -exec cp -a {}/. out \;
+          turncoat report out/gate-*/2* --junit junit.xml
+      - uses: actions/upload-artifact@v7
+        if: always()
+        with: *upload

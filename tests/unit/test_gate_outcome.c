@@ -261,7 +261,7 @@ static void a_note_of_both_the_gate_and_a_run_is_shown_once(void **state)
     for (int exit_code = 0; exit_code < 2; exit_code++) {
         struct tc_summary summary = {0};
         read_run(exit_code, runs[exit_code]);
-        tc_outcome_note(result, "a doubt");
+        tc_json_set(result, "notes", json_pack("[s]", "a doubt"));
         tc_result_summarise(result, "out/gate", &summary);
         tc_buf_add(&summary.notes, tc_buf_get(&summary.notices));
         assert_string_equal(tc_buf_get(&summary.notes), "a doubt");
