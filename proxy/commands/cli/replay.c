@@ -296,7 +296,7 @@ int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
     static struct tc_scenario scenario;
     static struct tc_decisions decisions;
     static char repeat[TC_SHELL_LINE_MAX];
-    char changed[CHANGED_MAX];
+    char changed[CHANGED_MAX] = "";
     struct tc_run_request request = {0};
     struct tc_run_result result;
     if (a->operand_count != 1)
@@ -406,7 +406,7 @@ int tc_command_shrink(const struct tc_arguments *a, struct tc_error *err)
     static struct tc_decisions decisions;
     struct tc_run_request request = {0};
     struct tc_run_result result = {0};
-    char changed[CHANGED_MAX];
+    char changed[CHANGED_MAX] = "";
     if (a->operand_count != 1)
         return tc_error_set(
             err, TC_EUSAGE,
