@@ -19,9 +19,9 @@
 #include "reports/json.h"
 #include "reports/out.h"
 #include "reports/result/result.h"
+#include "reports/result_read.h"
 
 #include <inttypes.h>
-#include <limits.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -119,14 +119,13 @@ static int find_directory(struct command *c, struct tc_error *err)
 
 static int make_directory(struct command *c, struct tc_error *err)
 {
-    char ledger[PATH_MAX];
     const uint64_t seed = strtoull(tc_json_string(c->request.spec, "seed"), NULL, 0);
     if (!tc_arguments_has(&c->arguments, TC_OPTION_RUN_DIR))
         return tc_out_new_directory(c->folder, time(NULL), seed, c->ending, c->dir, sizeof c->dir, err);
     if (find_directory(c, err) < 0)
         return TC_EUSAGE;
-    (void)snprintf(ledger, sizeof ledger, "%s/" TC_TESTS_FILE, c->dir);
-    if (access(ledger, F_OK) == 0)
+    json_auto_t *head = tc_test_ledger_read_head(c->dir), *result = tc_result_read(c->dir, &(struct tc_error){0});
+    if (tc_json_has(result, "hunt") || (head && !result)) /* these may be hours of work that can go on */
         return tc_error_set(err, TC_EUSAGE, "--run-dir: %s has tests already; --resume continues them", c->dir);
     return tc_files_claim(c->dir, err);
 }
