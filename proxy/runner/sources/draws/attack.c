@@ -117,8 +117,9 @@ static int load_request(const struct tc_schedule_order *order, const struct tc_s
     if (!json_equal(from, loaded_from)) {
         json_decref(loaded_from);
         loaded_from = NULL;
-        if (tc_job_load(order->job, words, &loaded, err) < 0)
-            return err->code;
+        const int status = tc_job_load(order->job, words, &loaded, err);
+        if (status < 0)
+            return status;
         loaded_from = json_incref(from);
     }
     tc_code_coverage_join(order->hunt_dir);
@@ -208,8 +209,9 @@ static int write_attack(const struct tc_schedule_order *order, const json_t *fin
                   *rule ? " (" : "", rule, *rule ? ")" : "");
     file.summary = tc_buf_get(&summary);
     file.name = is_named && dash ? dash + 1 : HUNTED;
-    if (write_file(&file, text, dir, err) < 0 || load_request(order, &file, dir, request, err) < 0)
-        return err->code;
+    int status = write_file(&file, text, dir, err);
+    if (status < 0 || (status = load_request(order, &file, dir, request, err)) < 0)
+        return status;
     json_auto_t *signed_types = list_signed_types(order->faults, tc_protocol_find(request->scenario->cluster.protocol));
     file.signed_types = signed_types;
     write_command(order, request, command);
