@@ -105,7 +105,7 @@ static json_t *double_number(const struct tc_job *job, struct tc_error *err)
         kill(getppid(), SIGINT);
         pause();
     }
-    return json_pack("{s:I}", "number", (json_int_t)(2 * number));
+    return json_pack("{s:I}", "number", 2 * (json_int_t)number);
 }
 
 static void take_step(struct tc_campaign *campaign, const struct tc_batch_end *end);
