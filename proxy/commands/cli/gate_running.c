@@ -95,7 +95,7 @@ static int show_plan(const json_t *spec, const json_t *c, struct tc_error *err)
     TC_AUTO(tc_buf) unfit = {0};
     json_auto_t *words = json_deep_copy(json_object_get(c, "words"));
     (void)snprintf(dir, sizeof dir, "%s/turncoat-plan-XXXXXX", getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp");
-    if (!mkdtemp(dir))
+    if (!mkdtemp(dir) || tc_files_mark(dir, err) < 0)
         return tc_error_set(err, TC_EIO, "%s: cannot make this directory", dir);
     tc_argv_add(words, "--seed", tc_json_string(spec, "seed"));
     tc_argv_add(words, "--run-dir", dir);
@@ -104,7 +104,7 @@ static int show_plan(const json_t *spec, const json_t *c, struct tc_error *err)
     printf("case      %s\n", tc_json_string(c, "name"));
     const int code = tc_command_run_foreground(words);
     const bool is_unfit = tc_out_read(dir, TC_HTML_UNFIT_FILE, TC_ERROR_TEXT_MAX, &unfit, NULL) == 0;
-    tc_files_discard(dir);
+    (void)tc_files_remove(dir, NULL);
     if (is_unfit)
         printf("case      %s is not tested, because its attack does not fit this cluster\n", tc_json_string(c, "name"));
     return is_unfit ? 0 : code;
