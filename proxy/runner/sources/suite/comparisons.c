@@ -28,7 +28,7 @@ struct work {
     size_t count;
     /* The comparisons in which chance has a part, and their cases. They are judged together. */
     struct tc_comparison *list;
-    struct compared **listed;
+    size_t *listed;
     size_t list_count;
     size_t compared_count;
     struct tc_buf left_out, worse; /* cases, for the verdict of the baseline */
@@ -106,7 +106,7 @@ static void list_timings(struct work *w, struct compared *one)
     } else if (base->count == 0 && tc_json_has(one->hint, "why")) {
         tc_error_set(&why, TC_EUSAGE, "no run of %s passed: %s", *names, tc_json_string(one->hint, "why"));
     } else if (tc_compare(&w->list[w->list_count], base, own, names, TC_COMPARE_TURNS, &why) == 0) {
-        w->listed[w->list_count++] = one;
+        w->listed[w->list_count++] = (size_t)(one - w->cases);
         return;
     }
     add_outcome(one->result, w->kind, 3, why.text);
@@ -156,7 +156,7 @@ static int list_stored(struct work *w, struct compared *one, const struct tc_arc
         tc_compare_find_simulated(c);
         return report_case(w, one, c, err);
     } else {
-        w->listed[w->list_count++] = one;
+        w->listed[w->list_count++] = (size_t)(one - w->cases);
     }
     return 0;
 }
@@ -198,13 +198,15 @@ static json_t *compare_cases(const struct tc_job *job, struct tc_error *err)
     w = (struct work){.job = job, .kind = json_string_value(job->tests), .count = json_array_size(job->hints)};
     w.cases = calloc(w.count + 1, sizeof *w.cases);
     w.list = calloc(w.count + 1, sizeof *w.list);
-    w.listed = (struct compared **)calloc(w.count + 1, sizeof *w.listed);
+    w.listed = calloc(w.count + 1, sizeof *w.listed);
     const bool is_baseline = strcmp(w.kind, TC_GATE_BASELINE) == 0;
     json_auto_t *results = json_object();
     bool lacks_runs = false;
     int status = is_baseline ? tc_archive_read(&archive, tc_json_string(job->spec, "baseline"), err) : 0;
-    if (!w.cases || !w.list || !w.listed)
-        status = tc_error_set(err, TC_EMEMORY, "out of memory");
+    if (!w.cases || !w.list || !w.listed) {
+        tc_error_set(err, TC_EMEMORY, "out of memory");
+        return NULL;
+    }
     for (size_t i = 0; status == 0 && i < w.count; i++) {
         struct compared *one = &w.cases[i];
         one->hint = json_array_get(job->hints, i);
@@ -224,9 +226,9 @@ static json_t *compare_cases(const struct tc_job *job, struct tc_error *err)
                        c->b->count, tc_world_label(tc_json_string(c->b->first, "world")), c->runs_needed);
         lacks_runs |= !c->can_tell;
         if (is_baseline && !c->can_tell)
-            leave_out(&w, w.listed[i], why);
+            leave_out(&w, &w.cases[w.listed[i]], why);
         else
-            status = report_case(&w, w.listed[i], c, err);
+            status = report_case(&w, &w.cases[w.listed[i]], c, err);
     }
     if (is_baseline)
         tc_json_set(results, TC_GATE_BASELINE, sum_up(&w, lacks_runs));
