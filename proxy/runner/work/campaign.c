@@ -7,6 +7,7 @@
 #include "proxy/base/random.h"
 #include "reports/json.h"
 #include "reports/out.h"
+#include "reports/page/html_links.h"
 #include "reports/screen.h"
 
 #include <assert.h>
@@ -363,7 +364,8 @@ static int make_folder(const struct tc_runner_request *request, const struct tc_
     tc_out_safe_name(tc_json_string(batch->spec, "folder"), safe, sizeof safe);
     (void)snprintf(parent, sizeof parent, "%s/%s", request->host ? request->out_dir : request->dir, safe);
     const uint64_t seed = strtoull(tc_json_string(batch->spec, "seed"), NULL, 0);
-    return tc_out_new_directory(parent, time(NULL), seed, "", dir, TC_PATH_MAX, err);
+    const int status = tc_out_new_directory(parent, time(NULL), seed, "", dir, TC_PATH_MAX, err);
+    return status < 0 ? status : tc_html_mark_gate(dir, request->dir, err); /* before a page there needs the link */
 }
 
 /* A resumed command finds the directories of its sources in the ledger. A merge leaves those of the shards alone. */

@@ -6,7 +6,6 @@
 #include "proxy/base/words.h"
 #include "reports/findings/known.h"
 #include "reports/out.h"
-#include "reports/page/html_links.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -61,8 +60,7 @@ static json_t *reduce_search(const struct tc_gate *gate, const struct tc_batch_e
 {
     struct tc_error err = {0};
     const char *stop = tc_campaign_get_stop(gate->campaign);
-    const bool is_saved = tc_html_mark_gate(end->dir, gate->campaign->dir, &err) == 0 &&
-                          tc_result_save(end->outcome, end->dir, NULL, &err) == 0;
+    const bool is_saved = tc_result_save(end->outcome, end->dir, NULL, &err) == 0;
     json_t *outcome = end->source->reduce(end->outcome, end->dir);
     if (!is_saved)
         tc_outcome_remark(outcome, TC_REMARK_NOTE, NULL, "its report is incomplete: %s", err.text);
