@@ -5,6 +5,7 @@
 #include "sweep.h"
 
 #include "lua/host/config/overrides.h"
+#include "lua/host/config/protocol_file.h"
 #include "lua/host/config/protocol_files.h"
 #include "proxy/base/random.h"
 #include "proxy/nodes/running/running.h"
@@ -201,13 +202,15 @@ json_t *tc_command_set_budget(const struct tc_arguments *a, json_t *spec, struct
 int tc_command_hash_content(const struct tc_scenario *scenario, const char *lua_dir, uint64_t *hash,
                             struct tc_error *err)
 {
-    uint64_t of_scenario, of_cluster = 0;
-    const char *cluster = scenario->cluster.path;
+    uint64_t of_scenario, of_cluster = 0, of_protocol = 0;
+    const struct tc_protocol *protocol = tc_protocol_find(scenario->cluster.protocol);
+    const char *cluster = scenario->cluster.path, *protocol_file = protocol ? tc_protocol_file_path(protocol) : "";
     const int status = tc_run_content(scenario, lua_dir, &of_scenario, err);
     if (status < 0)
         return status;
     (void)tc_decisions_content(&cluster, 1, &of_cluster, NULL); /* a directory of homes has no such hash */
-    *hash = tc_random_mix(tc_random_mix(*hash, of_scenario), of_cluster);
+    (void)tc_decisions_content(&protocol_file, 1, &of_protocol, NULL);
+    *hash = tc_random_mix(tc_random_mix(tc_random_mix(*hash, of_scenario), of_cluster), of_protocol);
     return 0;
 }
 

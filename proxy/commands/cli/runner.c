@@ -41,6 +41,7 @@ struct command {
     struct tc_runner_request request;
     struct tc_test_ledger ledger;
     char folder[FOLDER_MAX], ending[48], dir[TC_PATH_MAX];
+    char outdated[24]; /* the other build that this shard has tested before in its folder; "": none */
 };
 
 /* ---- options ---- */
@@ -192,6 +193,15 @@ static int resume_command(struct command *c, tc_describe_fn *describe, struct tc
 
 /* ---- running ---- */
 
+/* Shards may have builds of their own, so a merge cannot demand equal ones. It can refuse one that was replaced. */
+static void find_outdated(struct command *c)
+{
+    json_auto_t *head = find_directory(c, &(struct tc_error){0}) == 0 ? tc_test_ledger_read_head(c->dir) : NULL;
+    const char *build = get_planned(head, "build");
+    (void)snprintf(c->outdated, sizeof c->outdated, "%s",
+                   tc_json_is(c->request.spec, "build", build) ? tc_json_string(head, "outdated") : build);
+}
+
 /* A file that is missing must not hide the verdict. */
 static int publish_result(const struct command *c, json_t *result, struct tc_error *err)
 {
@@ -232,7 +242,9 @@ static int play_command(struct command *c, struct tc_error *err)
     bool is_interrupted;
     json_auto_t *result = tc_runner_play(&c->request, &is_interrupted, err);
     const int code = result ? publish_result(c, result, err) : err->code;
-    if (tc_test_ledger_close(&c->ledger, result && !is_interrupted, &unwritten) < 0)
+    /* A merge knows no budget, and would take a gate's hunt for whole although the budget has cut it. */
+    const bool has_ended = result && !is_interrupted && !tc_json_has(result, "missing");
+    if (tc_test_ledger_close(&c->ledger, has_ended, &unwritten) < 0)
         (void)fprintf(stderr, "turncoat: this command cannot be merged or resumed: %s\n", unwritten.text);
     return unwritten.code && code == 0 ? tc_error_exit(unwritten.code) : code;
 }
@@ -250,6 +262,7 @@ static int begin_ledger(struct command *c, struct tc_error *err)
         json_pack("{s:o, s:o, s:o, s:o, s:i, s:i, s:O*}", "plan", plan, "command", tc_json_text(line), "setting",
                   hash_setting(a, c->request.spec), "out", tc_json_text(c->request.out_dir), "shard",
                   (int)c->request.shard, "shards", (int)c->request.shards, "known", tc_known_get_all());
+    tc_json_set_text(head, "outdated", c->outdated);
     return head ? tc_test_ledger_begin(&c->ledger, c->dir, head, err) : tc_error_set(err, TC_EMEMORY, "out of memory");
 }
 
@@ -286,6 +299,8 @@ int tc_command_run_tests(const struct tc_arguments *a, tc_describe_fn *describe,
         status = read_shard(c, err);
     if (status == 0)
         status = describe_command(c, describe, err);
+    if (status == 0 && c->request.shards > 1)
+        find_outdated(c);
     if (status == 0 && resumes && resume_command(c, describe, err) < 0)
         status = tc_error_wrap(err, "--resume");
     if (status == 0 && !resumes)
@@ -303,10 +318,23 @@ int tc_command_run_tests(const struct tc_arguments *a, tc_describe_fn *describe,
 
 /* ---- merging ---- */
 
-static int check_shard(const json_t *first, const json_t *head, json_t *by_shard, struct tc_error *err)
+/* The value of --times or --runs, which `setting` leaves out. */
+static int64_t count_planned(const json_t *head)
+{
+    const json_t *plan = json_object_get(head, "plan");
+    return tc_json_integer(plan, tc_json_has(plan, "times") ? "times" : "runs");
+}
+
+static int check_shard(const json_t *heads, const json_t *head, json_t *by_shard, struct tc_error *err)
 {
     char number[24];
-    const char *dir = tc_json_string(head, "dir"), *difference = NULL;
+    const char *dir = tc_json_string(head, "dir"), *build = get_planned(head, "build"), *difference = NULL;
+    const json_t *first = json_array_get(heads, 0), *newer = *build ? tc_json_find(heads, "outdated", build) : NULL;
+    if (newer)
+        return tc_error_set(err, TC_EUSAGE, "%s has tested an earlier build than %s; run that shard again", dir,
+                            tc_json_string(newer, "dir"));
+    if (count_planned(head) != count_planned(first)) /* the first one's plan would leave out tests of the other */
+        difference = "number of runs";
     if (!tc_json_is(json_object_get(head, "plan"), "seed", get_planned(first, "seed")))
         difference = "seed";
     if (!json_equal(json_object_get(head, "shards"), json_object_get(first, "shards")))
@@ -334,7 +362,7 @@ static int check_shards(struct command *c, struct tc_error *err)
         return tc_error_set(err, TC_EMALFORMED, "%s/" TC_TESTS_FILE ": expected 1 to %d shards",
                             tc_json_string(first, "dir"), SHARDS_MAX);
     for (size_t i = 0; i < json_array_size(c->ledger.heads); i++)
-        if (check_shard(first, json_array_get(c->ledger.heads, i), by_shard, err) < 0)
+        if (check_shard(c->ledger.heads, json_array_get(c->ledger.heads, i), by_shard, err) < 0)
             return TC_EUSAGE;
     c->request.shards = (uint32_t)shards;
     for (uint32_t shard = 0; shard < c->request.shards && !c->request.lost; shard++) {
