@@ -249,6 +249,8 @@ static void shrink_attack(struct tc_shrinking *s)
         if (count_kept(s->run) <= TC_TAPE_READABLE || !tc_shrinking_can_go_on(s))
             return;
         json_auto_t *other = vary_attack(s->job->spec, first, number);
+        if (tc_json_is(s->job->spec, "strategy", "twins")) /* its scenario follows the index, and not the seed */
+            tc_json_set(other, "index", json_integer(tc_json_integer(first, "index") + number));
         const uint64_t tried = (uint64_t)tc_json_integer(s->run, "tried");
         const bool is_shrunk = shrink_tape(s, other);
         tc_job_beat();
