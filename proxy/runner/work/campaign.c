@@ -149,9 +149,8 @@ void tc_runner_end_work(struct tc_runner *runner, struct tc_runner_batch *batch,
         leave_batch(runner, batch, stop ? stop : "it was not needed");
         return;
     }
-    const enum tc_batch_state state = !ended->value       ? TC_BATCH_FAILED
-                                      : ended->is_stopped ? TC_BATCH_CUT
-                                                          : TC_BATCH_DONE;
+    const bool is_done = !ended->is_stopped || (is_cut && tc_json_true(ended->value, "is_final"));
+    const enum tc_batch_state state = !ended->value ? TC_BATCH_FAILED : is_done ? TC_BATCH_DONE : TC_BATCH_CUT;
     set_outcome(batch, ended->value, tc_json_string(ended->value, "dir"));
     json_auto_t *line =
         json_pack("{s:s, s:s, s:f, s:f, s:o, s:o, s:O*}", "key", batch->key, "state", state_names[state], "seconds",
@@ -230,7 +229,7 @@ static void place_work(struct tc_runner *runner, struct tc_runner_batch *batch)
     const char *stop = tc_campaign_get_stop(&batch->parent->campaign), *lost = runner->request->lost;
     if (answer_from_ledger(runner, batch))
         return;
-    if (!runner->workers) {
+    if (!runner->workers || batch->given.is_recalled) {
         leave_batch(runner, batch, stop ? stop : lost ? lost : "no shard has made all its tests");
     } else if (!is_own(runner->request, &batch->given)) {
         end_batch(runner, batch, TC_BATCH_ELSEWHERE);

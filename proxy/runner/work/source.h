@@ -40,7 +40,7 @@ struct tc_test_source {
 
 enum tc_batch_state {
     TC_BATCH_DONE,
-    TC_BATCH_CUT,      /* it was stopped, but has an outcome. A resumed command makes it again */
+    TC_BATCH_CUT,      /* it was stopped, and its outcome lacks `is_final`. A resumed command makes it again */
     TC_BATCH_FAILED,   /* it returned an error, died, or passed its time limit */
     TC_BATCH_NOT_RUN,  /* because of a stop, an interrupt or the budget, or because no merged shard has made it */
     TC_BATCH_ELSEWHERE /* another shard makes it: leave its tests out of the result, and end its track */
@@ -76,6 +76,7 @@ struct tc_test_batch {
     struct tc_series *series;
     uint64_t limit_ns; /* of real time, since its start or its last heartbeat; 0: none */
     bool is_closing;   /* it is short, and saves what was found. So no stop, interrupt or budget prevents it */
+    bool is_recalled;  /* only the ledger can answer it; otherwise it is NOT_RUN */
     bool shows_output; /* what its worker prints appears on the terminal: at once if it needs the machine */
 
     /* Of a nested source. Without `dir` it gets OUT/FOLDER/TIME-SEED if its spec has `folder`, else its parent's. */

@@ -3,7 +3,7 @@
  *
  * Blocks count in the order of their numbers, and a block is planned when the one that is a window earlier has counted.
  * So what the search learns from earlier runs does not depend on which batch ends first. Batches do not depend on
- * --runs either, which only makes them hand back more. */
+ * --runs either, which only makes them hand back more. Runs beyond --runs still count if the ledger has them. */
 #include "hunt.h"
 #include "sums.h"
 
@@ -25,6 +25,7 @@ struct tc_hunt_block {
     json_t *hints;
     json_t *ended; /* the outcomes that have not counted yet, each with `ended_s` */
     bool is_over;
+    bool lacks_runs; /* a batch with a run below --runs was not made */
 };
 
 static uint32_t get_window(const struct tc_hunt *hunt)
@@ -58,7 +59,8 @@ bool tc_blocks_are_due(const struct tc_hunt *hunt, uint32_t shard)
     bool is_due = false;
     for (size_t place = 0; place < tc_draws_count_strategies(hunt->spec); place++)
         is_due |= is_below_limit(hunt, get_run(hunt, shard, place)) && !is_skipped(hunt, get_run(hunt, shard, place));
-    return is_due && hunt->facts && !tc_json_has(hunt->result, "error");
+    /* In a merge, the error of an earlier shard must not hide the findings of this one. */
+    return is_due && hunt->facts && (!tc_json_has(hunt->result, "error") || hunt->merged > 1);
 }
 
 /* The first blocks are short, so that a short hunt keeps several jobs busy, and reports its first findings soon. Later
@@ -94,14 +96,16 @@ static tc_take_fn take_runs, take_round;
 
 static void add_runs(struct tc_hunt *hunt, struct tc_hunt_block *block, json_t *runs)
 {
+    const uint64_t first = (uint64_t)json_integer_value(json_array_get(runs, 0));
     char name[48];
-    (void)snprintf(name, sizeof name, "runs from %" PRIu64, tc_draws_get_due(hunt->spec, runs, 0));
+    (void)snprintf(name, sizeof name, "runs from %" PRIu64, first);
     tc_hunt_add_batch(hunt, (struct tc_test_batch){.name = name,
                                                    .tests = json_incref(runs),
                                                    .hints = json_incref(block->hints),
                                                    .work = tc_draws_make_block,
                                                    .take = take_runs,
                                                    .owner = block,
+                                                   .is_recalled = !is_below_limit(hunt, first),
                                                    .rank = block->rank});
 }
 
@@ -111,7 +115,7 @@ static void add_block(struct tc_hunt *hunt, uint64_t size)
     for (; size > 0; size--, hunt->place++)
         if (!is_skipped(hunt, get_run(hunt, hunt->shard, hunt->place)))
             json_array_append_new(runs, tc_json_count(get_run(hunt, hunt->shard, hunt->place)));
-    if (tc_draws_get_due(hunt->spec, runs, 0) == UINT64_MAX)
+    if (json_array_size(runs) == 0)
         return;
     struct tc_hunt_block *block = calloc(1, sizeof *block);
     if (!block) {
@@ -151,11 +155,12 @@ static bool add_round(struct tc_hunt *hunt, uint64_t end)
     return true;
 }
 
-/* After a stop, and in a merge, the ledger may have further blocks, but not beyond a whole window that it lacks. */
+/* After a stop, beyond --runs and in a merge, the ledger may have further blocks, but none after a whole window that it
+ * lacks. */
 static void fill_window(struct tc_hunt *hunt)
 {
     while (!hunt->is_over && !hunt->is_measuring && hunt->block_count < get_window(hunt) &&
-           hunt->missed < get_window(hunt) && is_below_limit(hunt, get_run(hunt, hunt->shard, hunt->place))) {
+           hunt->missed < get_window(hunt)) {
         const uint64_t size = choose_size(hunt->spec, hunt->place);
         hunt->is_measuring = add_round(hunt, hunt->place + size);
         if (!hunt->is_measuring)
@@ -184,12 +189,22 @@ void tc_blocks_end(struct tc_hunt *hunt)
 
 /* ---- counting ---- */
 
+/* Only a budget excuses runs that a merge lacks. */
+static void note_missing(struct tc_hunt *hunt)
+{
+    if (hunt->campaign->is_merge && !hunt->is_over && tc_json_integer(hunt->spec, "budget_ns") == 0 &&
+        !tc_json_has(hunt->result, "missing"))
+        tc_json_set(hunt->result, "missing", json_sprintf("shard %u has not made all its runs", hunt->shard));
+}
+
 static void take_round(struct tc_campaign *campaign, const struct tc_batch_end *end)
 {
     struct tc_hunt *hunt = campaign->state;
     hunt->is_measuring = false;
     if (end->state == TC_BATCH_FAILED)
         tc_hunt_set_error(hunt, tc_json_text(end->error.text));
+    if (end->state == TC_BATCH_NOT_RUN)
+        note_missing(hunt);
     if (!end->outcome || hunt->is_over)
         return;
     json_object_set(hunt->facts, "greedy", json_object_get(end->outcome, "greedy"));
@@ -232,6 +247,8 @@ static void count_blocks(struct tc_hunt *hunt)
         json_array_clear(block->ended);
         if (!block->is_over)
             return;
+        if (block->lacks_runs)
+            note_missing(hunt);
         STAILQ_REMOVE_HEAD(&hunt->blocks, link);
         hunt->block_count--;
         json_decref(block->hints);
@@ -272,6 +289,7 @@ static void take_runs(struct tc_campaign *campaign, const struct tc_batch_end *e
         end->outcome ? json_deep_copy(end->outcome) : json_pack("{s:o}", "rest", json_copy(end->tests));
     json_t *rest = json_object_get(outcome, "rest");
     hunt->missed = is_made ? 0 : hunt->missed + 1;
+    block->lacks_runs = !is_made && tc_draws_get_due(hunt->spec, end->tests, 0) != UINT64_MAX;
     if (is_made && !hunt->is_over) {
         if (end->error.code)
             add_failure(hunt, &end->error, outcome);
@@ -281,8 +299,7 @@ static void take_runs(struct tc_campaign *campaign, const struct tc_batch_end *e
             count_tally(hunt, outcome);
     }
     block->is_over = hunt->is_over || tc_json_has(outcome, "error") ||
-                     json_array_size(rest) >= json_array_size(end->tests) ||
-                     tc_draws_get_due(hunt->spec, rest, 0) == UINT64_MAX;
+                     json_array_size(rest) >= json_array_size(end->tests) || json_array_size(rest) == 0;
     if (!block->is_over)
         add_runs(hunt, block, rest);
     count_blocks(hunt);

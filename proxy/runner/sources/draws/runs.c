@@ -103,5 +103,7 @@ json_t *tc_draws_make_block(const struct tc_job *job, struct tc_error *err)
         if (has_ended || tc_draws_has_lives(job->spec) || has_found_enough(job->spec, outcome))
             break;
     }
+    /* A resumed hunt may be stopped sooner, so it goes on with the rest of a block that has a finding. */
+    tc_json_set(outcome, "is_final", json_boolean(tc_json_has(outcome, "findings") && !tc_json_has(outcome, "error")));
     return outcome;
 }
