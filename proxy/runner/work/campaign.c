@@ -447,7 +447,7 @@ static void open_campaign(struct tc_runner *runner, struct tc_runner_batch *batc
         end_batch(runner, batch, TC_BATCH_FAILED);
         return;
     }
-    const bool is_spread = request->host && request->shards > 1;
+    const bool is_whole = batch->given.track || batch->given.is_everywhere; /* one shard makes all its batches */
     const int64_t budget_ns = tc_json_integer(batch->spec, "budget_ns");
     *c = (struct tc_runner_campaign){.runner = runner, .batch = batch, .source = source};
     c->campaign = (struct tc_campaign){.spec = batch->spec,
@@ -455,9 +455,9 @@ static void open_campaign(struct tc_runner *runner, struct tc_runner_batch *batc
                                        .state = state,
                                        .jobs = request->jobs,
                                        .is_merge = !request->host,
-                                       .shard = request->shard,
-                                       .shards = request->shards,
-                                       .is_partial = is_spread};
+                                       .shard = is_whole ? 0 : request->shard,
+                                       .shards = is_whole ? 1 : request->shards,
+                                       .is_partial = !is_whole && request->host && request->shards > 1};
     c->budget = (struct tc_budget){.parent = batch->entry.budget, .limit_ns = budget_ns > 0 ? (uint64_t)budget_ns : 0};
     batch->nested = c;
     advance_campaign(c);
