@@ -69,9 +69,8 @@ static void choose_findings_dir(struct tc_gate_files *g)
     const struct tc_suite *suite = &g->suite;
     const char *slash = strrchr(suite->path, '/');
     char *dir = g->findings_dir;
-    const char *given = tc_arguments_text(g->a, TC_OPTION_KNOWN, suite->findings);
-    if (g->is_single || *given)
-        (void)snprintf(dir, TC_PATH_MAX, "%s", g->is_single ? "." : given);
+    if (g->is_single || suite->findings[0])
+        (void)snprintf(dir, TC_PATH_MAX, "%s", g->is_single ? "." : suite->findings);
     else if (suite->entry_count > 0 && suite->entries[0].line == 0)
         (void)snprintf(dir, TC_PATH_MAX, "%.500s/" TC_GATE_FINDINGS, suite->path);
     else if (tc_script_is_path(g->a->operands[0]))
@@ -191,8 +190,6 @@ static int begin_spec(struct tc_gate_files *g, struct tc_error *err)
     tc_shell_line(line, sizeof line, "gate", a->operands[0]);
     if (tc_arguments_has(a, TC_OPTION_OUT))
         tc_shell_option(line, sizeof line, "out", a->values[TC_OPTION_OUT]);
-    if (tc_arguments_has(a, TC_OPTION_KNOWN))
-        tc_shell_option(line, sizeof line, "known", a->values[TC_OPTION_KNOWN]);
     tc_json_set_text(g->spec, "accept", line);
     tc_json_set_text(g->spec, "command", a->set_count > 0 ? line : a->line); /* the value may be secret */
     add_trial_options(g);

@@ -198,8 +198,6 @@ static json_t *list_words(const struct tc_arguments *a, const struct tc_run_requ
     tc_argv_add(words, "--world", run->world->name);
     if (date)
         tc_argv_add(words, "--date", date);
-    if (tc_arguments_has(a, TC_OPTION_KNOWN))
-        tc_argv_add(words, "--known", a->values[TC_OPTION_KNOWN]);
     for (size_t i = 0; i < a->set_count; i++)
         if (!is_fixed_variable(a->sets[i]))
             tc_argv_add(words, "--set", tc_overrides_show(a->sets[i], shown));
