@@ -20,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const int status = tc_test_ledger_read(&ledger, folder, &err);
     if (status == 0 ? json_array_size(ledger.heads) != 1 : !err.text[0])
         abort();
-    (void)tc_test_ledger_close(&ledger, false, NULL);
+    (void)tc_test_ledger_close(&ledger, NULL);
     tc_files_discard(folder);
     return 0;
 }

@@ -195,7 +195,7 @@ static void assert_play(const struct play *p, const char *expected)
     assert_string_equal(text, expected);
     free(text);
     assert_int_equal(is_interrupted, p->interrupts_at == 206);
-    assert_int_equal(tc_test_ledger_close(&ledger, true, &err), 0);
+    assert_int_equal(tc_test_ledger_close(&ledger, &err), 0);
 }
 
 #define WHOLE "[9004, 19, 0, 0]" /* 100, and 14 times each of 101, 103 … 111 */

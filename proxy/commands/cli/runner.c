@@ -202,6 +202,15 @@ static void find_outdated(struct command *c)
                    tc_json_is(c->request.spec, "build", build) ? tc_json_string(head, "outdated") : build);
 }
 
+/* A merge takes a survey from one shard, and only the triage that it needs. The others may have shown a rare bug. */
+static const char *find_unmerged_failure(const struct command *c)
+{
+    for (size_t i = 0; !c->request.host && i < json_array_size(c->ledger.heads); i++)
+        if (tc_json_integer(json_array_get(c->ledger.heads, i), "exit") == 1)
+            return "a shard has found a violation that the merged tests lack; see the shards' own reports";
+    return NULL;
+}
+
 /* A file that is missing must not hide the verdict. */
 static int publish_result(const struct command *c, json_t *result, struct tc_error *err)
 {
@@ -212,9 +221,15 @@ static int publish_result(const struct command *c, json_t *result, struct tc_err
     }
     if (!c->request.host)
         tc_json_set(result, "shards_merged", tc_json_count(json_array_size(c->ledger.heads)));
-    tc_json_set_text(result, "missing", c->request.lost);
-    if (c->request.lost && tc_json_integer(result, "exit") == 0)
+    const bool has_passed = tc_json_integer(result, "exit") == 0;
+    const char *missing = c->request.lost;
+    if (!missing && has_passed && tc_json_has(result, "exit"))
+        missing = find_unmerged_failure(c);
+    tc_json_set_text(result, "missing", missing);
+    if (missing && has_passed) {
         tc_json_set(result, "exit", json_integer(INCONCLUSIVE));
+        tc_json_set_text(result, "verdict", tc_json_has(result, "verdict") ? "inconclusive" : NULL);
+    }
     if (tc_json_is(result, "source", tc_cells_source.name)) /* the runs' own results have the verdict */
         (void)tc_json_save(c->dir, "walk.json", result, &(struct tc_error){0});
     if (tc_json_has(result, "outcomes"))
@@ -243,8 +258,9 @@ static int play_command(struct command *c, struct tc_error *err)
     json_auto_t *result = tc_runner_play(&c->request, &is_interrupted, err);
     const int code = result ? publish_result(c, result, err) : err->code;
     /* A merge knows no budget, and would take a gate's hunt for whole although the budget has cut it. */
-    const bool has_ended = result && !is_interrupted && !tc_json_has(result, "missing");
-    if (tc_test_ledger_close(&c->ledger, has_ended, &unwritten) < 0)
+    if (result && !is_interrupted && !tc_json_has(result, "missing"))
+        tc_test_ledger_end(&c->ledger, code);
+    if (tc_test_ledger_close(&c->ledger, &unwritten) < 0)
         (void)fprintf(stderr, "turncoat: this command cannot be merged or resumed: %s\n", unwritten.text);
     return unwritten.code && code == 0 ? tc_error_exit(unwritten.code) : code;
 }
@@ -282,7 +298,7 @@ static struct command *open_command(const struct tc_arguments *a)
 
 static int close_command(struct command *c, int status)
 {
-    (void)tc_test_ledger_close(&c->ledger, false, NULL);
+    (void)tc_test_ledger_close(&c->ledger, NULL);
     json_decref(c->request.spec);
     json_decref(c->request.withheld);
     return status;

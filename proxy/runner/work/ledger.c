@@ -2,12 +2,14 @@
 
 #include "proxy/base/files/files.h"
 #include "proxy/base/formats.h"
+#include "proxy/base/random.h"
 #include "reports/buf.h"
 #include "reports/json.h"
 #include "reports/json_lines.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +19,20 @@
 
 #define BUSY_TRIES    100
 #define BUSY_PAUSE_US 100000
+
+/* Sources trust their spec, so a plan must be as it was written. The sum is that of the plan as it is read. */
+static json_t *sum_plan(const json_t *head)
+{
+    json_error_t why;
+    char *written = json_dumps(json_object_get(head, "plan"), JSON_COMPACT);
+    json_auto_t *plan =
+        written ? tc_json_parse((struct tc_slice){(const uint8_t *)written, strlen(written)}, &why) : NULL;
+    char *text = json_dumps(plan, JSON_COMPACT);
+    json_t *sum = json_sprintf("%016" PRIx64, tc_random_mix_text(0, text ? text : ""));
+    free(written);
+    free(text);
+    return sum;
+}
 
 /* ---- reading ---- */
 
@@ -98,7 +114,11 @@ int tc_test_ledger_read(struct tc_test_ledger *ledger, const char *dir, struct t
     *err = (struct tc_error){0};
     tc_json_set(head, "dir", json_string_nocheck(dir));
     json_array_append(ledger->heads, head);
-    return tc_format_check(TC_FORMAT_TESTS, tc_json_integer(head, "format"), path, err);
+    json_auto_t *sum = sum_plan(head);
+    status = tc_format_check(TC_FORMAT_TESTS, tc_json_integer(head, "format"), path, err);
+    if (status == 0 && !json_equal(sum, json_object_get(head, "plan_sum")))
+        return tc_error_set(err, TC_EMALFORMED, "%s: its plan has been changed; run the command anew", path);
+    return status;
 }
 
 json_t *tc_test_ledger_read_head(const char *dir)
@@ -159,14 +179,19 @@ int tc_test_ledger_begin(struct tc_test_ledger *ledger, const char *dir, json_t 
         write_text(ledger, "\n");
     tc_json_set(head, "format", json_integer(tc_format_number(TC_FORMAT_TESTS)));
     tc_json_set(head, "dir", tc_json_text(dir));
+    tc_json_set(head, "plan_sum", sum_plan(head));
     tc_test_ledger_add(ledger, head);
     return ledger->_errno ? tc_files_fail(path, ledger->_errno, err) : 0;
 }
 
-int tc_test_ledger_close(struct tc_test_ledger *ledger, bool has_ended, struct tc_error *err)
+void tc_test_ledger_end(struct tc_test_ledger *ledger, int exit_code)
 {
-    if (ledger->_fd > 0 && has_ended)
-        write_text(ledger, "{\"has_ended\":true}\n");
+    json_auto_t *line = json_pack("{s:b, s:i}", "has_ended", 1, "exit", exit_code);
+    tc_test_ledger_add(ledger, line);
+}
+
+int tc_test_ledger_close(struct tc_test_ledger *ledger, struct tc_error *err)
+{
     if (ledger->_fd > 0)
         close(ledger->_fd);
     json_decref(ledger->heads);
