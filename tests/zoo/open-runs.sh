@@ -4,6 +4,6 @@
 
 # has_few_open_runs CODE OUTPUT: true if runs without a verdict are the only reason for that code, and at most a tenth of all.
 has_few_open_runs() {
-  [ "$1" = 3 ] && grep -q '^  why  *some runs ended without a verdict$' "$2" &&
-    awk '/^  no verdict/ { gsub(",", ""); few = 10 * $3 <= $5 + 0 } END { exit !few }' "$2"
+  [ "$1" = 3 ] && grep -q '^Inconclusive: some runs ended without a verdict' "$2" &&
+    awk '/^  note +there is no verdict for / { gsub(",", ""); few = 10 * $7 <= $9 + 0 } END { exit !few }' "$2"
 }

@@ -181,7 +181,7 @@ static int add_finding(struct tc_gate_files *g, const struct tc_finding_file *fi
     json_t *known = json_object_get(g->spec, "known");
     json_auto_t *subject = tc_gate_name_subject(g, file->cluster, file->protocol);
     json_auto_t *out = describe_finding(g, file, subject);
-    bool is_used = g->is_single, can_try = g->is_single;
+    bool is_used = g->is_single, can_try = is_used;
     for (uint32_t i = 0; i < g->case_count; i++)
         if (json_equal(json_object_get(json_array_get(json_object_get(g->spec, "cases"), i), "subject"), subject)) {
             is_used = true;

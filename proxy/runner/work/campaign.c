@@ -52,9 +52,7 @@ static void leave_batch(struct tc_runner *runner, struct tc_runner_batch *batch,
 void tc_campaign_cancel(struct tc_campaign *campaign, tc_take_fn *take, const char *why)
 {
     struct tc_runner_campaign *c = get_own(campaign);
-    struct tc_runner_batch *batch;
-    LIST_FOREACH(batch, &c->batches, link)
-    {
+    for (struct tc_runner_batch *batch = LIST_FIRST(&c->batches); batch; batch = LIST_NEXT(batch, link)) {
         if (batch->given.is_closing || (take && batch->given.take != take))
             continue;
         if (batch->nested)
@@ -91,15 +89,13 @@ void tc_campaign_fail(struct tc_campaign *campaign, const struct tc_error *err)
 uint64_t tc_runner_check_budgets(struct tc_runner_campaign *campaign, uint64_t now_ns)
 {
     uint64_t left_ns = tc_budget_left_ns(&campaign->budget, now_ns);
-    struct tc_runner_batch *batch;
     if (left_ns == 0) {
         char why[64];
         (void)snprintf(why, sizeof why, "the budget of %g s was over", (double)campaign->budget.limit_ns / 1e9);
         tc_campaign_stop(&campaign->campaign, why);
         return TC_NEVER_NS;
     }
-    LIST_FOREACH(batch, &campaign->batches, link)
-    {
+    for (struct tc_runner_batch *batch = LIST_FIRST(&campaign->batches); batch; batch = LIST_NEXT(batch, link)) {
         const uint64_t nested_ns = batch->nested ? tc_runner_check_budgets(batch->nested, now_ns) : TC_NEVER_NS;
         left_ns = nested_ns < left_ns ? nested_ns : left_ns;
     }

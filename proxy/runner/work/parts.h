@@ -29,7 +29,7 @@ struct tc_runner_campaign {
     struct tc_runner_batch *batch; /* that it is */
     const struct tc_test_source *source;
     struct tc_budget budget;
-    LIST_HEAD(, tc_runner_batch) batches; /* that it has not taken */
+    LIST_HEAD(tc_runner_batches, tc_runner_batch) batches; /* that it has not taken */
     struct tc_error failure;
     char stop[TC_ERROR_TEXT_MAX]; /* "": it was not stopped itself */
 };

@@ -62,6 +62,7 @@ static json_t *do_batch(void *owner, struct tc_error *err)
                                .left_ns = tc_budget_left_ns(batch->entry.budget, tc_loop_clock_ns()),
                                .host = request->host,
                                .withheld = batch->given.withheld};
+    /* cppcheck-suppress returnDanglingLifetime ; an outcome does not point to its job */
     return batch->given.work(&job, err);
 }
 
@@ -95,9 +96,8 @@ static bool start_batches(struct tc_runner *runner)
 /* NULL: none of this campaign runs. */
 static const struct tc_runner_batch *find_running(const struct tc_runner_campaign *campaign)
 {
-    const struct tc_runner_batch *batch, *oldest = NULL;
-    LIST_FOREACH(batch, &campaign->batches, link)
-    {
+    const struct tc_runner_batch *oldest = NULL;
+    for (const struct tc_runner_batch *batch = LIST_FIRST(&campaign->batches); batch; batch = LIST_NEXT(batch, link)) {
         if (batch->entry._state == TC_ENTRY_RUNNING || (batch->nested && find_running(batch->nested)))
             oldest = batch;
     }

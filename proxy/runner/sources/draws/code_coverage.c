@@ -30,7 +30,7 @@ struct collection {
     LIST_ENTRY(collection) link;
 };
 
-static LIST_HEAD(, collection) collections;
+static LIST_HEAD(collection_list, collection) collections;
 
 /* The work on one program. */
 struct reading {

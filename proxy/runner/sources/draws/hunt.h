@@ -35,7 +35,7 @@ struct tc_hunt {
     json_t *counted;              /* its keys are the identities that count for --stop-after */
     uint32_t block_count, missed; /* `missed`: blocks in a row that were not made */
     bool is_over, is_measuring;
-    STAILQ_HEAD(, tc_hunt_block) blocks;
+    STAILQ_HEAD(tc_hunt_blocks, tc_hunt_block) blocks;
 };
 
 /* ---- draws.c ---- */

@@ -39,7 +39,7 @@ static struct tc_trial *open_trial(const struct tc_job *job, uint64_t run, struc
     static struct tc_trial *trials[STRATEGIES_MAX];
     assert(tc_draws_count_strategies(job->spec) <= STRATEGIES_MAX);
     struct tc_trial **trial = &trials[run % tc_draws_count_strategies(job->spec)];
-    if (*trial)
+    if (*trial != NULL)
         return *trial;
     if (!request.scenario) {
         if (tc_job_load(job, json_object_get(job->spec, "words"), &request, err) < 0)

@@ -298,7 +298,8 @@ static void plan_round(struct mapping *m)
             if (!has_type(m, tc_map_scenes[i], tc_json_string(json_array_get(base, k), "type")))
                 add_type(m, tc_map_scenes[i], tc_json_string(json_array_get(base, k), "type"), false);
     }
-    for (int is_own = 0; is_own <= (!has_other || m->round == ROUND_LATE_TYPES); is_own++)
+    const int passes = !has_other || m->round == ROUND_LATE_TYPES ? 2 : 1;
+    for (int is_own = 0; is_own < passes; is_own++)
         for (const char *const *scene = tc_map_scenes; scene < tc_map_scenes + TC_MAP_SCENES; scene++)
             for (size_t i = 0; i < earlier; i++)
                 if (tc_json_is(json_array_get(m->groups, i), "scene", *scene))
