@@ -428,7 +428,10 @@ static int check_several(const struct tc_arguments *a, const struct tc_scenario 
     if (has_dir && holds_other_runs(a->values[TC_OPTION_RUN_DIR]))
         return tc_error_set(err, TC_EUSAGE, "--run-dir: %s is that of a hunt or a gate; name another",
                             a->values[TC_OPTION_RUN_DIR]);
-    *has_several &= !counts;
+    if (counts && *has_several)
+        return tc_error_set(err, TC_EUSAGE,
+                            "%s counts messages in one run; leave out --times, --shard, --budget and --resume",
+                            scenario->name);
     return 0;
 }
 
