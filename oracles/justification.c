@@ -235,8 +235,6 @@ static void take_breach(void *self, const struct tc_breach *breach)
     tc_finding_set_cause(&f, breach->cause ? breach->cause : "unjustified");
     describe_breach(&f, breach, rule != NULL);
     add_offending(&f, o->env, breach, time_ns);
-    for (size_t i = 0; i < breach->support_count && f.evidence_count < TC_EVIDENCE_MAX; i++)
-        add_supporting_vote(&f, o->env, breach->support[i], time_ns, "delivered to it");
     add_votes(&f, o->env, breach);
     o->env->report(o->env->judge, &f);
 }

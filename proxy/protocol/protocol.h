@@ -132,10 +132,6 @@ struct tc_breach {
     const struct tc_message *message; /* the message sent; NULL for an execution */
     const struct tc_statement *statement;
     uint64_t view, sequence; /* the slot concerned; sequence 0: that of the statement */
-    /* Evidence besides the proposals and votes of the slot, which the oracles keep anyway (e.g. the new view that
-     * ordered another value). Copies owned by the justifier, valid until its next call. */
-    const struct tc_slice *support;
-    size_t support_count;
     bool is_evident;  /* what the replica was seen to send proves it, so no message that was not read can excuse it */
     bool binds_wiped; /* the replica has lost its data, but needs no memory of its own votes to keep this rule */
 };

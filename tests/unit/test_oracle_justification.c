@@ -22,8 +22,6 @@ static struct {
     uint64_t judged, unjudged, late; /* for fake_counts; 0: 12003, 4 and none */
     bool binds_wiped;                /* for the breach of a prepare */
     const char *rule;                /* the same; NULL: "prepare-without-proposal" */
-    uint8_t support[512];
-    struct tc_slice slice;
 } calls;
 
 static struct tc_justifier *fake_create(const struct tc_protocol_env *env, tc_breach_fn *sink, void *self)
@@ -50,16 +48,12 @@ static void fake_sent(struct tc_justifier *j, uint16_t replica, const struct tc_
     }
     if (m->statements[0].kind != TC_KIND_VOTE)
         return;
-    memcpy(calls.support, m->frame.data, m->frame.len);
-    calls.slice = (struct tc_slice){.data = calls.support, .len = m->frame.len};
     struct tc_breach breach = {.replica = replica,
                                .rule = calls.rule ? calls.rule : "prepare-without-proposal",
                                .section = "toy 1",
                                .text = "replica 1 prepared what nobody proposed",
                                .message = m,
                                .statement = &m->statements[0],
-                               .support = &calls.slice,
-                               .support_count = 1,
                                .binds_wiped = calls.binds_wiped};
     calls.sink(calls.self, &breach);
 }
@@ -130,7 +124,7 @@ static void open_fake(struct bench *b)
             .protocol = &fake_protocol, .has_messages = true, .has_executions = true, .links_complete = true});
 }
 
-static void a_breach_has_message_rule_and_support(void **state)
+static void a_breach_has_its_message_and_rule(void **state)
 {
     struct bench b;
     open_fake(&b);
@@ -144,8 +138,8 @@ static void a_breach_has_message_rule_and_support(void **state)
     assert_wording(f->text);
     assert_wording(f->because);
     assert_true(f->has_view && f->view == 2 && f->has_sequence && f->sequence == 7);
-    assert_int_equal(f->evidence_count, 2);
-    assert_true(f->evidence[0].signature_valid && f->evidence[1].signature_valid);
+    assert_int_equal(f->evidence_count, 1);
+    assert_true(f->evidence[0].signature_valid);
     assert_wording(f->evidence[0].text);
     assert_int_equal(j->result.compared, 12003);
     assert_wording(j->result.reason);
@@ -217,9 +211,9 @@ static void a_breach_lists_the_votes_that_the_replica_received(void **state)
     bench_message(&b, 2, 1, &elsewhere, 1);
     bench_message(&b, 1, 3, &prepare, 1);
     const struct tc_finding *f = &bench_finish(&b, NAME)->findings[0];
-    assert_int_equal(f->evidence_count, 3); /* the prepare, the justifier's own support, one proposal */
-    assert_wording(f->evidence[2].text);
-    assert_true(f->evidence[2].signature_valid);
+    assert_int_equal(f->evidence_count, 2); /* the prepare, and one proposal */
+    assert_wording(f->evidence[1].text);
+    assert_true(f->evidence[1].signature_valid);
     bench_close(&b);
 }
 
@@ -274,18 +268,6 @@ static void forged_votes_do_not_hide_the_support(void **state)
     bench_message(&b, 2, 1, &proposal, 1);
     bench_message(&b, 1, 3, &change, 1);
     assert_wording(shown(&b, 1));
-    bench_close(&b);
-}
-
-static void the_judgement_copies_its_evidence(void **state)
-{
-    struct bench b;
-    open_fake(&b);
-    bench_message(&b, 1, 3, &prepare, 1);
-    memset(calls.support, 0, sizeof calls.support); /* the justifier's own copy becomes invalid */
-    const struct tc_finding *f = &bench_finish(&b, NAME)->findings[0];
-    assert_int_equal(f->evidence[0].frame.len, f->evidence[1].frame.len);
-    assert_memory_equal(f->evidence[0].frame.data, f->evidence[1].frame.data, f->evidence[0].frame.len);
     bench_close(&b);
 }
 
@@ -433,7 +415,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_justifier_learns_when_the_attack_begins),
         cmocka_unit_test(a_rule_that_binds_a_wiped_replica_binds_no_traitor),
-        cmocka_unit_test(a_breach_has_message_rule_and_support),
+        cmocka_unit_test(a_breach_has_its_message_and_rule),
         cmocka_unit_test(a_breach_lists_the_votes_that_the_replica_received),
         cmocka_unit_test(a_breach_about_a_slot_lists_the_votes_of_that_slot),
         cmocka_unit_test(forged_votes_are_not_listed),
@@ -441,7 +423,6 @@ int main(void)
         cmocka_unit_test(a_stated_rule_enter_names_the_line_for_timers),
         cmocka_unit_test(what_is_judged_at_the_end_has_its_own_time),
         cmocka_unit_test(the_broken_rule_precedes_its_consequence),
-        cmocka_unit_test(the_judgement_copies_its_evidence),
         cmocka_unit_test(breaches_of_a_traitor_hold),
         cmocka_unit_test(a_wiped_replica_is_judged_above_its_lost_votes),
         cmocka_unit_test(only_unchanged_messages_of_correct_nodes_are_trusted),

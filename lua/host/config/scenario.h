@@ -339,7 +339,7 @@ struct tc_sweep_entry {
     char text[1024];
 };
 
-/* Either entries (proxy/commands/sweep/sweep.h), or protocols and sizes: the messages of each decision are then
+/* Either entries (proxy/runner/sources/sweep/sweep.h), or protocols and sizes: the messages of each decision are then
  * counted. */
 struct tc_sweep_spec {
     struct tc_sweep_entry entries[TC_SWEEP_ENTRIES_MAX];
