@@ -6,13 +6,13 @@
 
 #include "lua/host/config/overrides.h"
 #include "proxy/base/files/files.h"
-#include "proxy/base/random.h"
 #include "proxy/run/run.h"
 #include "proxy/runner/sources/cells/cells.h"
 #include "proxy/runner/sources/draws/draws.h"
 #include "proxy/runner/sources/probe/probe.h"
 #include "proxy/runner/sources/suite/suite.h"
 #include "proxy/runner/sources/sweep/sweep.h"
+#include "proxy/runner/work/plain.h"
 #include "proxy/runner/work/runner.h"
 #include "reports/failure.h"
 #include "reports/findings/known.h"
@@ -87,10 +87,7 @@ static json_t *hash_setting(const struct tc_arguments *a, const json_t *spec)
         TC_OPTION_LIVE, TC_OPTION_CORPUS, TC_OPTION_KEEP_FILES, TC_OPTION_LUA_DIR,    TC_OPTION_COUNT};
     json_auto_t *words = json_pack("[s, O?]", TC_VERSION, json_object_get(spec, "content"));
     tc_command_add_words(a, lengths, words);
-    char *text = json_dumps(words, JSON_COMPACT);
-    json_t *hash = json_sprintf("%016" PRIx64, tc_random_mix_text(0, text ? text : ""));
-    free(text);
-    return hash;
+    return json_sprintf("%016" PRIx64, tc_plain_hash(words));
 }
 
 /* ---- the directory ---- */
@@ -276,7 +273,7 @@ static int begin_ledger(struct command *c, struct tc_error *err)
     json_object_del(plan, "withheld");
     json_auto_t *head =
         json_pack("{s:o, s:o, s:o, s:o, s:i, s:i, s:O*}", "plan", plan, "command", tc_json_text(line), "setting",
-                  hash_setting(a, c->request.spec), "out", tc_json_text(c->request.out_dir), "shard",
+                  hash_setting(a, c->request.spec), "out", json_string_nocheck(c->request.out_dir), "shard",
                   (int)c->request.shard, "shards", (int)c->request.shards, "known", tc_known_get_all());
     tc_json_set_text(head, "outdated", c->outdated);
     return head ? tc_test_ledger_begin(&c->ledger, c->dir, head, err) : tc_error_set(err, TC_EMEMORY, "out of memory");

@@ -2,6 +2,7 @@
  * submitted for a worker. A nested source is opened when the queue first hands it back, and ends with its result. */
 #include "parts.h"
 
+#include "plain.h"
 #include "proxy/base/files/files.h"
 #include "proxy/base/net/loop.h"
 #include "proxy/base/random.h"
@@ -151,7 +152,7 @@ void tc_runner_end_work(struct tc_runner *runner, struct tc_runner_batch *batch,
     json_auto_t *line =
         json_pack("{s:s, s:s, s:f, s:f, s:o, s:o, s:O*}", "key", batch->key, "state", state_names[state], "seconds",
                   ended->seconds, "processor_seconds", ended->processor_seconds, "clocks_ns", list_clocks(batch), "dir",
-                  tc_json_text(batch->dir), "outcome", ended->value);
+                  json_string_nocheck(batch->dir), "outcome", ended->value);
     if (ended->error.code) {
         tc_json_set(line, "error", tc_json_text(ended->error.text));
         tc_json_set(line, "code", json_integer(ended->error.code));
@@ -192,10 +193,9 @@ static char *join_names(const struct tc_runner_campaign *parent, const char *nam
 
 static char *make_key(const char *name, const json_t *tests)
 {
-    char *text = json_dumps(tests, JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY), *key;
+    char *key;
     json_auto_t *clean = tc_json_text(name);
-    const uint32_t sum = (uint32_t)tc_random_mix_text(0, text ? text : "");
-    free(text);
+    const uint32_t sum = (uint32_t)tc_plain_hash(tests);
     return clean && asprintf(&key, "%s #%08" PRIx32, json_string_value(clean), sum) >= 0 ? key : NULL;
 }
 
@@ -385,7 +385,7 @@ static int open_directory(const struct tc_runner_request *request, struct tc_run
     batch->dir = strdup(is_shared ? above : is_resumed ? earlier : batch->given.dir ? batch->given.dir : dir);
     if (!batch->dir)
         return tc_error_set(err, TC_EMEMORY, "no memory for a source");
-    json_auto_t *line = json_pack("{s:O, s:o}", "key", key, "dir", tc_json_text(batch->dir));
+    json_auto_t *line = json_pack("{s:O, s:o}", "key", key, "dir", json_string_nocheck(batch->dir));
     if (!is_shared && !is_resumed)
         tc_test_ledger_add(request->ledger, line);
     return 0;

@@ -1,8 +1,8 @@
 #include "ledger.h"
 
+#include "plain.h"
 #include "proxy/base/files/files.h"
 #include "proxy/base/formats.h"
-#include "proxy/base/random.h"
 #include "reports/buf.h"
 #include "reports/json.h"
 #include "reports/json_lines.h"
@@ -24,14 +24,11 @@
 static json_t *sum_plan(const json_t *head)
 {
     json_error_t why;
-    char *written = json_dumps(json_object_get(head, "plan"), JSON_COMPACT);
+    char *written = tc_plain_write(json_object_get(head, "plan"));
     json_auto_t *plan =
         written ? tc_json_parse((struct tc_slice){(const uint8_t *)written, strlen(written)}, &why) : NULL;
-    char *text = json_dumps(plan, JSON_COMPACT);
-    json_t *sum = json_sprintf("%016" PRIx64, tc_random_mix_text(0, text ? text : ""));
     free(written);
-    free(text);
-    return sum;
+    return json_sprintf("%016" PRIx64, tc_plain_hash(plan));
 }
 
 /* ---- reading ---- */
@@ -80,6 +77,7 @@ static int read_lines(struct tc_test_ledger *ledger, struct tc_json_lines *lines
         if (lines->bytes > TC_TESTS_BYTES_MAX)
             return tc_error_set(err, TC_ELIMIT, "%s/" TC_TESTS_FILE ": expected at most %zu bytes", dir,
                                 TC_TESTS_BYTES_MAX);
+        tc_plain_restore(line);
         if (json_is_object(json_object_get(line, "plan"))) {
             json_decref(*head);
             *head = json_incref(line);
@@ -161,7 +159,7 @@ void tc_test_ledger_add(struct tc_test_ledger *ledger, const json_t *entry)
 {
     if (ledger->_fd <= 0)
         return;
-    char *text = json_dumps(entry, JSON_COMPACT);
+    char *text = tc_plain_write(entry);
     write_text(ledger, text);
     write_text(ledger, "\n");
     free(text);
@@ -178,7 +176,7 @@ int tc_test_ledger_begin(struct tc_test_ledger *ledger, const char *dir, json_t 
     if (lseek(ledger->_fd, 0, SEEK_END) > 0)     /* a killed command may have left half a line */
         write_text(ledger, "\n");
     tc_json_set(head, "format", json_integer(tc_format_number(TC_FORMAT_TESTS)));
-    tc_json_set(head, "dir", tc_json_text(dir));
+    tc_json_set(head, "dir", json_string_nocheck(dir));
     tc_json_set(head, "plan_sum", sum_plan(head));
     tc_test_ledger_add(ledger, head);
     return ledger->_errno ? tc_files_fail(path, ledger->_errno, err) : 0;

@@ -3,6 +3,7 @@
 #include "pool.h"
 
 #include "job.h"
+#include "plain.h"
 
 #include "proxy/base/files/files.h"
 #include "proxy/base/net/loop.h"
@@ -116,7 +117,7 @@ static _Noreturn void serve_task(const struct tc_workers *pool, const struct wor
     (void)fflush(NULL);
     const json_t *answer =
         json_pack("{s:o*, s:i, s:o}", "value", value, "code", err.code, "error", tc_json_text(err.text));
-    const char *text = json_dumps(answer, JSON_COMPACT);
+    const char *text = tc_plain_write(answer);
     size_t len = text ? strlen(text) : 0;
     _exit(text && tc_files_write_all(worker->answer, &text, &len) == 0 ? 0 : tc_error_exit(TC_EIO));
 }
@@ -217,6 +218,7 @@ static json_t *read_answer(int fd)
         return NULL;
     json_t *answer = json_loadb(text, (size_t)size, JSON_ALLOW_NUL, NULL);
     munmap(text, (size_t)size);
+    tc_plain_restore(answer);
     return answer;
 }
 
