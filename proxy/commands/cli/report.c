@@ -11,6 +11,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -77,34 +78,41 @@ static bool has_result(const char *dir)
     return has_file(dir, "result.json") || has_file(dir, TC_TESTS_FILE);
 }
 
-/* Adds DIR/latest, for DIR = OUT/NAME of a run or of a hunt without shards. */
-static int add_latest_result(struct shards *s, const char *dir, struct tc_error *err)
+/* When the link was made; 0 if there is none. */
+static double read_link_time(const char *dir, const char *name)
 {
-    char latest[600];
-    snprintf(latest, sizeof latest, "%s/latest", dir);
-    return has_result(latest)
-               ? add_shard(s, dir, "latest", err)
-               : tc_error_set(err, TC_ENOT_FOUND,
-                              "%s: expected a run or hunt, found neither result.json nor latest nor latest-shard-…",
-                              dir);
+    char path[PATH_MAX];
+    struct stat link;
+    snprintf(path, sizeof path, "%s/%s", dir, name);
+    return lstat(path, &link) == 0 ? (double)link.st_mtim.tv_sec + (double)link.st_mtim.tv_nsec / 1e9 : 0;
 }
 
-/* Adds the results below a directory without a result of its own: DIR/latest-shard-I-of-N of each shard, or else
- * DIR/latest. */
+/* Adds the newest command below OUT/NAME: DIR/latest-shard-I-of-N of each shard, or DIR/latest. */
 static int add_results_below(struct shards *s, const char *dir, struct tc_error *err)
 {
+    char latest[PATH_MAX];
     const size_t before = s->count;
+    double sharded_s = -1;
     int status = 0;
     DIR *list = opendir(dir);
     if (!list)
         return tc_error_set(err, errno == ENOENT ? TC_ENOT_FOUND : TC_EIO, "%s: %s", dir, strerror(errno));
-    for (struct dirent *entry; status == 0 && (entry = readdir(list));)
-        if (strncmp(entry->d_name, "latest-shard-", 13) == 0 && !strchr(entry->d_name, '.'))
-            status = add_shard(s, dir, entry->d_name, err);
+    for (struct dirent *entry; status == 0 && (entry = readdir(list));) {
+        if (strncmp(entry->d_name, "latest-shard-", 13) != 0 || strchr(entry->d_name, '.'))
+            continue;
+        status = add_shard(s, dir, entry->d_name, err);
+        sharded_s = fmax(sharded_s, read_link_time(dir, entry->d_name));
+    }
     closedir(list);
-    if (status == 0 && s->count == before)
-        status = add_latest_result(s, dir, err);
     qsort(s->list + before, s->count - before, sizeof *s->list, compare_shards);
+    snprintf(latest, sizeof latest, "%s/latest", dir);
+    if (status == 0 && has_result(latest) && read_link_time(dir, "latest") > sharded_s) {
+        s->count = before;
+        return add_shard(s, dir, "latest", err);
+    }
+    if (sharded_s < 0)
+        return tc_error_set(err, TC_ENOT_FOUND,
+                            "%s: expected a run or hunt, found neither result.json nor latest nor latest-shard-…", dir);
     return status;
 }
 
