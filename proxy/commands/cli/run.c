@@ -7,6 +7,7 @@
 #include "proxy/nodes/start/open.h"
 #include "proxy/nodes/start/powers.h"
 #include "proxy/nodes/start/program.h"
+#include "proxy/runner/triage/narrow.h"
 #include "runner.h"
 #include "sweep.h"
 
@@ -468,7 +469,7 @@ static int run_scenario(const struct tc_arguments *a, bool narrows, struct tc_er
     if (result < 0)
         return result;
     if (narrows && outcome.exit_code == 1)
-        tc_command_narrow_run(a, &request, outcome.dir);
+        tc_narrow_run(&request, outcome.dir);
     tc_dump_finding(a->values[TC_OPTION_DUMP], &request, &outcome);
     if (!request.dir) /* else the run is part of something that shows its runs itself */
         tc_ci_show_run("run", scenario.name, outcome.dir);

@@ -65,10 +65,6 @@ enum tc_batch_need tc_command_find_need(const struct tc_arguments *a, const stru
  * code. */
 int tc_command_run_foreground(const json_t *words);
 
-/* After a single run in `dir`, narrows its findings (proxy/runner/triage/narrow.h) and prints the answers. It does
- * nothing if there is nothing to narrow. Call it only in the command's own process. */
-void tc_command_narrow_run(const struct tc_arguments *a, const struct tc_run_request *run, const char *dir);
-
 extern const struct tc_host tc_command_host;
 
 #endif
