@@ -2,13 +2,14 @@
 #include "view.h"
 
 #include "oracles/facts/text.h"
-#include "reports/advice.h"
 #include "violations.h"
 
 #include <math.h>
 #include <string.h>
 
-/* Of a plot. */
+#define RESUME "To continue, run its command, or that of its shard, with --resume."
+
+/* Of the plot. */
 #define WIDTH  440.0
 #define HEIGHT 230.0
 #define LEFT   58.0
@@ -84,39 +85,34 @@ void tc_hunt_add_unread(const json_t *code, struct tc_buf *out)
 /* ---- what it did not test ---- */
 
 struct doubt {
+    bool holds;
     const char *headline, *cure;
 };
 
 static struct doubt find_doubt(const json_t *result)
 {
     const json_t *strategies = json_object_get(result, "strategies");
-    const uint64_t merged = get_count(result, "shards_merged");
-    if (json_array_size(strategies) > 0 && !tc_json_find(strategies, "cannot", ""))
-        return (struct doubt){
-            "no chosen strategy can attack this cluster, so nothing was tested",
-            "Choose another --strategy, or add what the strategy needs to the cluster or protocol file."};
-    if (*tc_json_string(result, "unconfirmed"))
-        return (struct doubt){"a finding rests on a line of the protocol file that no test has confirmed",
-                              "Delete that line's `unconfirmed` if it is right, or correct it, and hunt again."};
-    if (get_count(result, "failed_runs") > 0)
-        return (struct doubt){"some runs ended without a verdict",
-                              "Fix what kept the first of these runs from its verdict, and hunt again."};
-    if (merged > 0 && merged < get_count(result, "shards"))
-        return (struct doubt){"some shards are missing",
-                              "Run the missing shards, and give all shards to 'turncoat report'."};
-    if (!tc_json_true(result, "complete") && merged > 1)
-        return (struct doubt){"a shard was interrupted before it had made all its runs",
-                              "Run the command of that shard with --resume, and merge the shards again."};
-    if (!tc_json_true(result, "complete"))
-        return (struct doubt){"the hunt was interrupted before it had made all its runs",
-                              "To continue, run the same command with --resume."};
-    if (get_total(result, "runs") == 0)
-        return (struct doubt){
-            "the hunt ended before its first run with faults, so nothing was tested",
-            "Raise --budget or --runs. A hunt on processes first spends some time on watching the cluster."};
-    if (get_total(result, "bitten") == 0 || get_total(result, "runs") <= get_total(result, "inconclusive"))
-        return (struct doubt){"no fault took effect in any run, so nothing was tested",
-                              "Check that a client keeps the replicas busy. Then raise --during or --runs."};
+    const uint64_t merged = get_count(result, "shards_merged"), runs = get_total(result, "runs");
+    const struct doubt doubts[] = {
+        {json_array_size(strategies) > 0 && !tc_json_find(strategies, "cannot", ""),
+         "no chosen strategy can attack this cluster, so nothing was tested",
+         "Choose another --strategy, or add what the strategy needs to the cluster or protocol file."},
+        {*tc_json_string(result, "unconfirmed"),
+         "a finding rests on a line of the protocol file that no test has confirmed",
+         "Delete that line's `unconfirmed` if it is right, or correct it, and hunt again."},
+        {get_count(result, "failed_runs") > 0, "some runs ended without a verdict",
+         "Fix what kept the first of these runs from its verdict, and hunt again."},
+        {merged > 0 && merged < get_count(result, "shards"), "some shards are missing",
+         "Run the missing shards, and give all shards to 'turncoat report'."},
+        {!tc_json_true(result, "complete"), "the hunt was interrupted before it had made all its runs", RESUME},
+        {runs == 0, "the hunt ended before its first run with faults, so nothing was tested",
+         "Raise --budget or --runs. A hunt on processes first spends some time on watching the cluster."},
+        {get_total(result, "bitten") == 0 || runs <= get_total(result, "inconclusive"),
+         "no fault took effect in any run, so nothing was tested",
+         "Check that a client keeps the replicas busy. Then raise --during or --runs."}};
+    for (size_t i = 0; i < sizeof doubts / sizeof *doubts; i++)
+        if (doubts[i].holds)
+            return doubts[i];
     return (struct doubt){0};
 }
 
@@ -241,18 +237,6 @@ static const json_t *find_lead(const json_t *result, const struct tc_summary *s)
     return gravest ? tc_json_find(json_object_get(result, "violations"), "id", tc_buf_get(&gravest->id)) : NULL;
 }
 
-static void add_lead(const json_t *v, struct tc_summary *s)
-{
-    const char *rule = tc_json_string(v, "rule");
-    const bool has_rule = tc_json_true(v, "has_rule");
-    tc_buf_add(&s->means,
-               tc_advice_find(tc_json_string(v, "oracle"), has_rule ? rule : "", has_rule ? "" : rule)->means);
-    tc_violation_add_cause(v, tc_summary_entry(&s->notes));
-    if (tc_json_true(v, "has_attack") && *tc_json_string(v, "attack_command"))
-        tc_buf_add(&s->notices,
-                   "Copy the attack.lua of this finding into your project, and run it as a regression test.");
-}
-
 static void add_count(uint64_t count, const char *noun, const char *rest, struct tc_buf *out)
 {
     if (count == 0)
@@ -286,11 +270,10 @@ static void summarise(const json_t *result, const char *dir, struct tc_summary *
         tc_buf_escape(&s->notes, TC_ESCAPE_TSV, error);
     }
     if (is_cut && s->outcome != TC_SUMMARY_INCONCLUSIVE) /* else the headline says so */
-        tc_buf_format(tc_summary_entry(&s->notes), "%s was interrupted. To continue, run its command with --resume.",
-                      get_count(result, "shards_merged") > 1 ? "A shard" : "The hunt");
+        tc_buf_add(tc_summary_entry(&s->notes), "The hunt was interrupted. " RESUME);
     if (gravest) {
         tc_summary_adopt(s, gravest);
-        add_lead(find_lead(result, s), s);
+        tc_violation_summarise(find_lead(result, s), s);
     } else {
         add_no_finding(result, s);
         tc_buf_add(&s->repeat, tc_json_string(result, "command"));
@@ -311,11 +294,11 @@ static void summarise(const json_t *result, const char *dir, struct tc_summary *
 
 /* ---- what it reached ---- */
 
-/* 1, 2 or 5 times a power of ten times `least`, of which TICKS reach the top. */
-static double choose_step(double top, double least)
+/* 1, 2 or 5 times a power of ten, of which TICKS reach the top. */
+static double choose_step(double top)
 {
     static const double factors[] = {2, 2.5, 2};
-    double step = least;
+    double step = 1;
     for (size_t i = 0; step * TICKS < top; i++)
         step *= factors[i % 3];
     return step;
@@ -326,21 +309,20 @@ static double scale_value(double value, double most, double from, double to)
     return from + (to - from) * fmin(fmax(value / most, 0), 1);
 }
 
-/* Draws the member `key` of the points over time. */
-static void add_plot(struct tc_doc *parent, const json_t *points, const char *key, const char *title, const char *text)
+static void add_plot(struct tc_doc *parent, const json_t *points)
 {
     const json_t *last = json_array_get(points, json_array_size(points) - 1);
-    const double seconds = fmax(0.01, fmin(tc_json_number(last, "seconds"), LIMIT));
-    const double top = fmax(1, fmin(tc_json_number(last, key), LIMIT));
-    const double step = choose_step(top, 1), most = ceil(top / step) * step;
-    const double unit = seconds >= 180 ? 60 : 1, time_step = choose_step(seconds, unit == 1 ? 0.01 : unit);
+    const double runs = fmax(1, fmin(tc_json_number(last, "runs"), LIMIT)), run_step = choose_step(runs);
+    const double top = fmax(1, fmin(tc_json_number(last, "states"), LIMIT));
+    const double step = choose_step(top), most = ceil(top / step) * step;
     struct tc_doc *figure = tc_doc_add(parent, TC_DOC_FIGURE, NULL);
     figure->tone = TC_TONE_INFO;
-    tc_doc_add(tc_doc_title(figure), TC_DOC_STRONG, title);
-    tc_doc_text(tc_doc_title(figure), text);
+    tc_doc_add(tc_doc_title(figure), TC_DOC_STRONG, "States");
+    tc_doc_text(tc_doc_title(figure),
+                "The different situations that the hunt has seen after so many runs, judged by messages, logs and the "
+                "replicas' progress. While the curve rises, a longer hunt is likely to see new situations.");
     struct tc_buf *out = tc_doc_drawing(figure);
-    tc_buf_format(out, "<svg viewBox=\"0 0 %.0f %.0f\" role=\"img\" aria-label=\"%s over time\">", WIDTH, HEIGHT,
-                  title);
+    tc_buf_format(out, "<svg viewBox=\"0 0 %.0f %.0f\" role=\"img\" aria-label=\"States over time\">", WIDTH, HEIGHT);
     for (int i = 0; i * step <= most; i++) {
         const double y = scale_value(i * step, most, BOTTOM, TOP);
         tc_buf_format(out,
@@ -348,15 +330,14 @@ static void add_plot(struct tc_doc *parent, const json_t *points, const char *ke
                       "text-anchor=\"end\">%s</text>",
                       LEFT, y, RIGHT, LEFT - 8, y + 4, tc_say_number((uint64_t)(i * step)).text);
     }
-    for (int i = 0; i * time_step <= seconds; i++)
-        tc_buf_format(out, "<text x=\"%.1f\" y=\"%.0f\" text-anchor=\"middle\">%g %s</text>",
-                      scale_value(i * time_step, seconds, LEFT, RIGHT), BOTTOM + 19, i * time_step / unit,
-                      unit == 1 ? "s" : "min");
+    for (int i = 0; i * run_step <= runs; i++)
+        tc_buf_format(out, "<text x=\"%.1f\" y=\"%.0f\" text-anchor=\"middle\">%.0f</text>",
+                      scale_value(i * run_step, runs, LEFT, RIGHT), BOTTOM + 19, i * run_step);
     tc_buf_format(out, "<path d=\"M%.0f %.0f", LEFT, BOTTOM);
     for (size_t i = 0; i < json_array_size(points); i++)
         tc_buf_format(out, "L%.1f %.1f",
-                      scale_value(tc_json_number(json_array_get(points, i), "seconds"), seconds, LEFT, RIGHT),
-                      scale_value(tc_json_number(json_array_get(points, i), key), most, BOTTOM, TOP));
+                      scale_value(tc_json_number(json_array_get(points, i), "runs"), runs, LEFT, RIGHT),
+                      scale_value(tc_json_number(json_array_get(points, i), "states"), most, BOTTOM, TOP));
     tc_buf_add(out, "\"/></svg>");
 }
 
@@ -393,12 +374,8 @@ static void add_reach(struct tc_doc *root, const json_t *result)
     if (*list)
         tc_doc_format(tc_doc_link(lead, list, list), " lists the code that no run reached.");
     struct tc_doc *columns = tc_doc_styled(section, TC_DOC_GROUP, "pair", NULL);
-    if (json_array_size(points) > 0 && get_count(result, "states") > 0) {
-        add_plot(columns, points, "states", "States",
-                 "The number of different situations that the hunt has seen, judged by messages, logs and the "
-                 "replicas' progress. While the curve rises, a longer hunt is likely to see new situations.");
-        add_plot(columns, points, "findings", "Findings", "The number of different violations.");
-    }
+    if (json_array_size(points) > 0 && get_count(result, "states") > 0)
+        add_plot(columns, points);
     add_items(columns, result, "types", "Message types");
     add_items(columns, result, "rules", "Rules");
 }

@@ -82,8 +82,8 @@ void tc_view_add_tests(struct tc_doc *root, const struct tc_view *view, const ch
 bool tc_hunt_has_processes(const json_t *result);
 void tc_violations_list_findings(const json_t *result, const char *dir, struct tc_found_list *list);
 void tc_violations_list_tests(struct tc_view *view);
-/* Adds sentences on the faults and traitors that it needs, and on how well it repeats. */
-void tc_violation_add_cause(const json_t *v, struct tc_buf *out);
+/* Adds what a summary says about its leading violation. */
+void tc_violation_summarise(const json_t *v, struct tc_summary *s);
 void tc_violation_add_section(struct tc_doc *root, const struct tc_view *view, const json_t *v);
 
 /* ---- remarks.c ---- */

@@ -2,10 +2,10 @@
  * oracle, so that the names do not depend on the result. */
 #include "violations.h"
 
-#include "oracles/facts/text.h"
 #include "oracles/judge/live.h"
 #include "proxy/base/shell.h"
 #include "proxy/base/worlds.h"
+#include "reports/advice.h"
 #include "reports/page/found_run.h"
 #include "reports/result_read.h"
 #include "view.h"
@@ -15,34 +15,18 @@
 
 #define RANKS 8u /* of rank_violation */
 
-struct share {
-    long long part, whole;
-};
-
-static struct share read_share(const json_t *violation, const char *key)
-{
-    const json_t *pair = json_object_get(violation, key);
-    return (struct share){json_integer_value(json_array_get(pair, 0)), json_integer_value(json_array_get(pair, 1))};
-}
-
 bool tc_hunt_has_processes(const json_t *result)
 {
     return tc_world_of(tc_json_string(result, "world"))->has_processes;
 }
 
-/* Sets `path` to that of a file of the violation, and returns whether it has that file. A hunt of decisions always
- * stores the same files. With schedules they depend on world and strategy. */
+/* Sets `path` to that of a file of the violation, and returns whether it exists. */
 static bool find_file(const json_t *result, const json_t *v, const char *dir, const char *file, struct tc_buf *path)
 {
     const bool is_below = tc_json_integer(result, "shards_merged") == 0;
     tc_buf_free(path);
     tc_buf_format(path, "%s%s%s/%s", is_below ? dir : "", is_below ? "/" : "", tc_json_string(v, "dir"), file);
-    if (strcmp(file, "attack.lua") == 0)
-        return tc_json_true(v, "has_attack");
-    if (tc_hunt_has_processes(result) || tc_json_true(v, "has_attack"))
-        return *tc_json_string(v, "dir") && access(tc_buf_get(path), F_OK) == 0;
-    return tc_json_true(v, "stored") &&
-           (tc_json_integer(v, "cause") != TC_HUNT_UNKNOWN || strncmp(file, "shrunk", strlen("shrunk")) != 0);
+    return *tc_json_string(v, "dir") && access(tc_buf_get(path), F_OK) == 0;
 }
 
 static bool find_run(const json_t *result, const json_t *v, const char *dir, struct tc_buf *path)
@@ -70,26 +54,21 @@ static json_t *list_commands(const json_t *result, const json_t *v, const char *
     return commands;
 }
 
-void tc_violation_add_repeat(const json_t *result, const json_t *violation, const char *dir, struct tc_buf *out)
-{
-    json_auto_t *commands = list_commands(result, violation, dir);
-    tc_buf_escape(out, TC_ESCAPE_UTF8, json_string_value(json_array_get(commands, 0)));
-}
-
 /* ---- findings ---- */
 
-/* Older results do not store it. */
-static const char *find_property(const json_t *v)
+/* Gives it the form of a run's finding first. Older results lack `property`, and have that form in `waived`. */
+static void describe_finding(const json_t *result, const json_t *v, struct tc_found *found)
 {
-    for (size_t i = 0; !tc_json_has(v, "property") && tc_oracle_at(NULL, i); i++)
+    static const char *const copied[] = {"id", "oracle", "property", "text", "because", "last_words", "preceded_by"};
+    json_auto_t *named = json_pack("{s:O*}", TC_NAMES_KEY, tc_names_of(result)), *finding = json_object();
+    for (size_t i = 0; tc_oracle_at(NULL, i); i++)
         if (tc_json_is(v, "oracle", tc_oracle_at(NULL, i)->name))
-            return tc_property_name(tc_oracle_at(NULL, i)->property);
-    return tc_json_string(v, "property");
-}
-
-static void describe_finding(const json_t *result, const json_t *finding, struct tc_found *found)
-{
-    json_auto_t *named = json_pack("{s:O*}", TC_NAMES_KEY, tc_names_of(result));
+            tc_json_set_text(finding, "property", tc_property_name(tc_oracle_at(NULL, i)->property));
+    for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
+        json_object_set(finding, copied[i], json_object_get(v, copied[i]));
+    const bool has_rule = tc_json_true(v, "has_rule") || json_is_string(json_object_get(v, "cause"));
+    tc_json_set_text(finding, "cause", tc_json_string(v, "cause"));
+    tc_json_set_text(finding, has_rule ? "rule" : "cause", tc_json_string(v, "rule"));
     tc_found_describe(named, finding, found);
 }
 
@@ -115,28 +94,22 @@ static void prefer_stored_run(const char *dir, struct tc_found *found)
 
 static void add_finding(const json_t *result, const json_t *v, const char *dir, struct tc_found_list *list)
 {
-    static const char *const copied[] = {"id", "oracle", "text", "because", "last_words", "preceded_by"};
     const int64_t cause = tc_json_integer(v, "cause");
     const bool needs_none = tc_json_true(v, "without_attack") || cause == TC_HUNT_NETWORK;
-    json_auto_t *finding = json_object();
+    json_auto_t *commands = list_commands(result, v, dir);
     TC_AUTO(tc_buf) path = {0};
     struct tc_found found = {0};
-    for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
-        json_object_set(finding, copied[i], json_object_get(v, copied[i]));
-    tc_json_set_text(finding, tc_json_true(v, "has_rule") ? "rule" : "cause", tc_json_string(v, "rule"));
-    tc_json_set_text(finding, "property", find_property(v));
-    describe_finding(result, finding, &found);
+    describe_finding(result, v, &found);
     if (find_run(result, v, dir, &path))
         prefer_stored_run(tc_buf_get(&path), &found);
-    tc_violation_add_repeat(result, v, dir, &found.repeat);
+    tc_buf_add(&found.repeat, json_string_value(json_array_get(commands, 0)));
     found.mixes |= tc_found_read_mixes(v);
     found.traitors = needs_none ? 0 : (uint32_t)json_array_size(json_object_get(v, "traitors"));
     if (!needs_none && cause == TC_HUNT_FORGED) /* a sender without a key is more than a faulty network */
         found.traitors = 1;
     found.has_traitors = needs_none || found.traitors > 0;
     /* The scenario's own attack keeps all its faults, since only its recording is shrunk. */
-    found.is_short =
-        tc_json_true(v, "minimal") && (tc_json_true(v, "has_attack") || !*tc_json_string(v, "attack_command"));
+    found.is_short = tc_json_true(v, "minimal") && (tc_json_has(v, "faults") || !*tc_json_string(v, "attack_command"));
     tc_found_add(list, &found);
 }
 
@@ -165,90 +138,67 @@ void tc_violations_list_findings(const json_t *result, const char *dir, struct t
 
 /* ---- words ---- */
 
-void tc_violation_add_attribution(const json_t *violation, struct tc_buf *out)
-{
-    const int64_t cause = tc_json_integer(violation, "cause");
-    const struct share honest = read_share(violation, "honest");
-    if (cause == TC_HUNT_UNKNOWN) {
-        tc_buf_add(out, tc_json_true(violation, "known") ? "not examined, because it is known" : "not looked at");
-    } else if (cause == TC_HUNT_NETWORK) {
-        tc_buf_add(out, tc_json_integer(violation, "shrunk") == 0
-                            ? "no fault is needed: it also occurs without one"
-                            : "network alone suffices: no message has to be changed");
-    } else if (honest.whole == 0) {
-        tc_buf_add(out, "whether the network alone suffices is not known (0 runs without the traitor)");
-    } else {
-        tc_buf_format(out, "network alone %s%s of %s runs without the traitor%s",
-                      honest.part > 0 ? "suffices in " : "does not suffice (",
-                      tc_say_number((uint64_t)honest.part).text, tc_say_number((uint64_t)honest.whole).text,
-                      honest.part > 0 ? ", not in this one" : ")");
-    }
-    if (cause == TC_HUNT_FORGED)
-        tc_buf_add(out, ", but no valid signature is needed");
-    else if (cause == TC_HUNT_OUTSIDE)
-        tc_buf_add(out, ", and more than f must sign: outside of the model");
-}
-
-static json_t *describe_cause(const json_t *v)
-{
-    const long long before = tc_json_integer(v, "decisions"), run = tc_json_integer(v, "shrunk_run");
-    struct tc_buf text = {0};
-    tc_violation_add_attribution(v, &text);
-    if (tc_json_integer(v, "cause") == TC_HUNT_UNKNOWN)
-        return tc_json_take_text(&text);
-    tc_buf_format(&text, "; shrunk from %lld %s%s to %lld%s", before,
-                  tc_json_true(v, "has_attack") ? "fault" : "decision", before == 1 ? "" : "s",
-                  (long long)tc_json_integer(v, "shrunk"),
-                  tc_json_true(v, "minimal") ? "" : ", and more could perhaps be removed");
-    if (tc_json_true(v, "shrunk_alone"))
-        tc_buf_add(&text, " (of a run without the traitor)");
-    else if (tc_json_has(v, "shrunk_run") && run != tc_json_integer(json_object_get(v, "all"), "first_run"))
-        tc_buf_format(&text, " (of run %lld, which has the same violation)", run);
-    return tc_json_take_text(&text);
-}
-
-static json_t *describe_repeats(const json_t *v)
-{
-    const struct share confirmed = read_share(v, "confirmed"), neighbours = read_share(v, "neighbours");
-    const struct share live = read_share(v, "live"), others = read_share(v, "others");
-    struct tc_buf text = {0};
-    tc_buf_format(&text, "confirmed %lld of %lld times", confirmed.part, confirmed.whole);
-    if (neighbours.whole > 0)
-        tc_buf_format(&text, "; %lld of %lld runs of %s with other seeds have it, too", neighbours.part,
-                      neighbours.whole, tc_json_string(v, "strategy"));
-    if (live.whole > 0)
-        tc_buf_format(&text, "; it recurs in %lld of %lld live runs, where timing differs", live.part, live.whole);
-    else if (*tc_json_string(v, "live_why"))
-        tc_buf_format(&text, "; not tried live: %s", tc_json_string(v, "live_why"));
-    if (others.whole > 0)
-        tc_buf_format(&text, "; it recurs with %lld of %lld other seeds", others.part, others.whole);
-    return tc_json_take_text(&text);
-}
-
 void tc_violation_add_cause(const json_t *v, struct tc_buf *out)
 {
-    const struct share confirmed = read_share(v, "confirmed"), live = read_share(v, "live");
+    static const char *const causes[] = {
+        [TC_HUNT_NETWORK] = "network alone suffices, without a traitor",
+        [TC_HUNT_TRAITOR] = "needs a traitor, since network alone does not suffice for this run",
+        [TC_HUNT_FORGED] = "needs forged bytes, but no valid signature",
+        [TC_HUNT_OUTSIDE] = "outside the model, with more traitors than the protocol tolerates"};
     const long long cause = tc_json_integer(v, "cause"), kept = tc_json_integer(v, "shrunk");
+    const long long before = tc_json_integer(v, "decisions");
+    const bool is_examined = cause >= TC_HUNT_NETWORK && cause <= TC_HUNT_OUTSIDE;
     const json_t *traitors = json_object_get(v, "traitors");
-    char list[256];
-    if (cause == TC_HUNT_UNKNOWN && !tc_json_true(v, "without_attack")) {
-        tc_buf_add(out, "The hunt has not reduced this finding to the faults that it needs.");
-    } else if (tc_json_true(v, "without_attack") || kept == 0) {
-        tc_buf_add(out, "This also happens without any fault.");
-    } else {
-        tc_buf_format(out, "%lld fault%s enough to cause this", kept, kept == 1 ? " is" : "s are");
-        if (cause == TC_HUNT_NETWORK || cause == TC_HUNT_FORGED)
-            tc_buf_add(out, cause == TC_HUNT_NETWORK ? ", without a traitor" : ", without a valid signature");
-        else if (json_array_size(traitors) > 0)
-            tc_buf_format(out, ", with %s as the traitor%s", tc_json_node_list(traitors, list, sizeof list),
-                          json_array_size(traitors) == 1 ? "" : "s");
-        tc_buf_add(out, cause == TC_HUNT_OUTSIDE ? ". That is more traitors than the protocol tolerates." : ".");
+    if (tc_json_true(v, "without_attack") || (is_examined && kept == 0))
+        tc_buf_add(out, "it also happens without any fault");
+    else if (is_examined)
+        tc_buf_add(out, causes[cause]);
+    else
+        tc_buf_add(out, tc_json_true(v, "known") ? "not examined, because it is known" : "not examined to the end");
+    if (is_examined && json_array_size(traitors) > 0)
+        tc_buf_format(out, " (traitor: %s)", tc_json_node_list(traitors, (char[256]){0}, 256));
+    if (is_examined)
+        tc_buf_format(out, "; shrunk from %lld fault%s to %lld%s", before, before == 1 ? "" : "s", kept,
+                      tc_json_true(v, "minimal") ? "" : " (perhaps not minimal)");
+}
+
+/* Adds "2 of 2 repetitions, 1 of 3 live runs". Returns whether a repetition or a live run has missed it. */
+static bool add_rates(const json_t *v, struct tc_buf *out)
+{
+    static const struct {
+        const char *key, *runs;
+        bool is_expected;
+    } rates[] = {{"confirmed", "repetitions", true},
+                 {"others", "other seeds", false},
+                 {"honest", "runs without the traitor", false},
+                 {"live", "live runs", true}};
+    bool is_unsteady = false;
+    for (size_t i = 0; i < sizeof rates / sizeof *rates; i++) {
+        const json_t *pair = json_object_get(v, rates[i].key);
+        const long long hits = json_integer_value(json_array_get(pair, 0));
+        const long long runs = json_integer_value(json_array_get(pair, 1));
+        if (runs > 0)
+            tc_buf_format(out, "%s%lld of %lld %s", out->len > 0 ? ", " : "", hits, runs, rates[i].runs);
+        is_unsteady |= rates[i].is_expected && hits < runs;
     }
-    if (confirmed.part < confirmed.whole)
-        tc_buf_format(out, " It recurred in only %lld of %lld repetitions.", confirmed.part, confirmed.whole);
-    if (live.part < live.whole)
-        tc_buf_format(out, " It depends on timing: in real time it recurred in %lld of %lld runs.", live.part,
-                      live.whole);
+    return is_unsteady;
+}
+
+void tc_violation_summarise(const json_t *v, struct tc_summary *s)
+{
+    const char *rule = tc_json_string(v, "rule");
+    const bool has_rule = tc_json_true(v, "has_rule");
+    TC_AUTO(tc_buf) rates = {0};
+    tc_buf_add(&s->means,
+               tc_advice_find(tc_json_string(v, "oracle"), has_rule ? rule : "", has_rule ? "" : rule)->means);
+    tc_buf_add(tc_summary_entry(&s->notes), "Cause: ");
+    tc_violation_add_cause(v, &s->notes);
+    tc_buf_add(&s->notes, ".");
+    if (add_rates(v, &rates))
+        tc_buf_format(&s->notes, " It depends on timing, and recurred in %s.", tc_buf_get(&rates));
+    if (*tc_json_string(v, "faults") && *tc_json_string(v, "attack_command"))
+        tc_buf_add(&s->notices,
+                   "Copy the attack.lua of this finding into your project, and run it as a regression test.");
 }
 
 /* ---- tests and sections ---- */
@@ -256,14 +206,16 @@ void tc_violation_add_cause(const json_t *v, struct tc_buf *out)
 static void set_facts(const json_t *v, json_t *facts)
 {
     const json_t *all = json_object_get(v, "all");
-    struct tc_buf origin = {0};
+    struct tc_buf cause = {0}, rates = {0}, origin = {0};
     if (tc_json_true(v, "without_attack"))
         tc_json_set_text(facts, "note",
                          "broken without any attack: a mistake of the program or of its description; the hunt went on "
                          "past it");
-    tc_json_set(facts, "cause", describe_cause(v));
-    if (tc_json_integer(v, "cause") != TC_HUNT_UNKNOWN)
-        tc_json_set(facts, "reproduced", describe_repeats(v));
+    tc_violation_add_cause(v, &cause);
+    tc_json_set(facts, "cause", tc_json_take_text(&cause));
+    (void)add_rates(v, &rates);
+    tc_json_set(facts, "recurs in", tc_json_take_text(&rates));
+    tc_json_set_text(facts, "not live", tc_json_string(v, "live_why"));
     tc_buf_format(&origin, "run %lld, seed %s, strategy %s, after %.1f s; ",
                   (long long)tc_json_integer(all, "first_run"), tc_json_string(v, "seed"),
                   tc_json_string(v, "strategy"), tc_json_number(all, "first_seconds"));
@@ -277,6 +229,7 @@ static json_t *describe_violation(const struct tc_view *view, const json_t *v)
 {
     json_t *run = tc_row_make_run(TC_ROW_VIOLATED, tc_json_string(v, "text"));
     json_t *commands = list_commands(view->result, v, view->dir);
+    const char *faults = tc_json_string(v, "faults");
     TC_AUTO(tc_buf) path = {0}, schedule = {0};
     set_facts(v, json_object_get(run, "facts"));
     json_object_set(run, "id", json_object_get(v, "id"));
@@ -284,8 +237,7 @@ static json_t *describe_violation(const struct tc_view *view, const json_t *v)
     tc_json_set_text(run, "rule", tc_json_string(v, "rule"));
     tc_json_set_text(run, "because", tc_json_true(v, "has_rule") ? "" : tc_json_string(v, "because"));
     tc_json_set_text(run, "first_bad", tc_json_string(v, "first_bad"));
-    for (const char *line = tc_json_string(v, "faults"); *(line += strspn(line, " \n")); line += strcspn(line, "\n"))
-        tc_buf_bytes(tc_summary_entry(&schedule), line, strcspn(line, "\n"));
+    tc_buf_bytes(&schedule, faults, strlen(faults) - (*faults != '\0')); /* without the end of its last line */
     tc_json_set_text(run, "schedule", tc_buf_get(&schedule));
     if (find_run(view->result, v, view->dir, &path))
         tc_json_set_text(run, "directory", tc_buf_get(&path));

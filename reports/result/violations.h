@@ -6,14 +6,15 @@
  *                         A strategy also has `name`, `cannot` and `lacks`.
  *   violations_lost, states, lives, pairs, pairs_of, corpus, corpus_size, cluster, bug
  *   slowest[]             `round`, `action` and `times`
- *   over_time[]           `seconds`, `states` and `findings`
- *   waived[]              findings in the form that a run gives them
+ *   over_time[]           `runs` and `states`
+ *   waived[]              findings, each with the members of a violation from `id` to `last_words`
  *   violations[]          one for each identity: `id`, `oracle`, `property`, `rule` (a cause, unless `has_rule`),
- * `text`, `because`, `last_words`, `preceded_by`, `known`, `without_attack`, `seed` and `strategy`; `all` (a first) and
- * `strategies` (a first by name). Once examined: `cause` (see below), `traitors` (a list), `decisions`, `shrunk`,
- * `minimal`, `shrunk_run`, `shrunk_alone`, `first_bad`, the pairs `confirmed`, `neighbours`, `honest`, `live` and
- * `others`, `live_why`, and `stored`, `has_attack`, `faults` (its lines), `attack_command` and `dir`. `dir` is below
- * the hunt's directory, but in a merged result it is the whole path.
+ *                         `text`, `because`, `last_words`, `preceded_by`, `known`, `without_attack`, `seed`,
+ *                         `strategy`, `all` (a first) and `strategies` (a first by name).
+ *                         Once examined: `cause` (see below), `traitors` (a list), `decisions`, `shrunk`, `minimal`,
+ *                         `first_bad`, the pairs `confirmed`, `others`, `honest` and `live`, `live_why`, `stored`,
+ *                         `faults` (its lines), `attack_command` and `dir`. `dir` is below the hunt's directory, but
+ *                         in a merged result it is the whole path.
  *
  * The added texts are not escaped. */
 #ifndef TC_RESULT_VIOLATIONS_H
@@ -29,10 +30,8 @@ enum tc_hunt_cause {
     TC_HUNT_OUTSIDE      /* more than f faulty: outside of the model */
 };
 
-/* Adds "network alone does not suffice (0 of 20 runs without the traitor)". */
-void tc_violation_add_attribution(const json_t *violation, struct tc_buf *out);
-/* Adds the shortest command that repeats it: that of its attack, a replay, or else the hunt's. */
-void tc_violation_add_repeat(const json_t *result, const json_t *violation, const char *dir, struct tc_buf *out);
+/* Adds "network alone suffices, without a traitor; shrunk from 9 faults to 2". */
+void tc_violation_add_cause(const json_t *violation, struct tc_buf *out);
 /* Adds "812 runs (9,744 an hour), 30,112 effective faults, 1,204 states". */
 void tc_hunt_add_effort(const json_t *result, struct tc_buf *out);
 /* Why a hunt without a violation proves nothing, as a clause; NULL if there is no such doubt. Static. */

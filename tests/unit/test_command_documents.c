@@ -114,12 +114,9 @@ static void a_hunt_does_not_repeat_a_rule_as_the_reason(void **state)
     assert_false(is_shown(json_pack("{s:s, s:b}", "because", "against x", "has_rule", true), "against x"));
 }
 
-static void a_hunt_of_schedules_offers_no_recording_that_it_lacks(void **state)
+static void a_hunt_offers_no_recording_that_it_lacks(void **state)
 {
-    for (int has_attack = 0; has_attack <= 1; has_attack++) {
-        json_t *violation = json_pack("{s:s, s:b, s:b}", "dir", "found/1", "stored", true, "has_attack", has_attack);
-        assert_int_equal(is_shown(violation, "decisions.jsonl"), !has_attack);
-    }
+    assert_false(is_shown(json_pack("{s:s, s:b}", "dir", "found/1", "stored", true), "decisions.jsonl"));
 }
 
 int main(void)
@@ -131,7 +128,7 @@ int main(void)
         cmocka_unit_test(only_findings_with_a_rule_have_it_in_their_name),
         cmocka_unit_test(only_measures_with_a_spread_have_a_column_for_it),
         cmocka_unit_test(a_hunt_does_not_repeat_a_rule_as_the_reason),
-        cmocka_unit_test(a_hunt_of_schedules_offers_no_recording_that_it_lacks),
+        cmocka_unit_test(a_hunt_offers_no_recording_that_it_lacks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

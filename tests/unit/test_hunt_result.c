@@ -100,6 +100,17 @@ static void expect_in_file(const char *folder, const char *name, const char *con
     tc_buf_free(&text);
 }
 
+static void write_text(const char *folder, const char *name, char path[static 256])
+{
+    struct tc_error err = {0};
+    struct tc_buf text = {0};
+    snprintf(path, 256, "%s/%s", dir, folder);
+    tc_buf_add(&text, name);
+    assert_int_equal(tc_files_make_path(path, &err), 0);
+    assert_int_equal(tc_out_file(path, name, &text, &err), 0);
+    tc_buf_free(&text);
+}
+
 /* ---- tallies ---- */
 
 static json_t *make_tally(const char *id, int run, const char *members)
@@ -193,7 +204,7 @@ static void any_other_end_of_one_run_fails_a_hunt(void **state)
 static void a_violation_counts_although_a_shard_was_interrupted(void **state)
 {
     json_auto_t *hunt = set(make_hunt(), "'shards': 2, 'shards_merged': 2, 'complete': false");
-    assert_non_null(strstr(show(hunt, true), "a shard was interrupted"));
+    assert_non_null(strstr(show(hunt, true), "the hunt was interrupted"));
     assert_non_null(strstr(show(hunt, true), "INCONCLUSIVE"));
     add_violation(hunt, "agreement", "");
     assert_int_equal(judge(hunt), 1);
@@ -207,7 +218,7 @@ static void a_stored_hunt_lists_its_findings_and_waived_causes(void **state)
     TC_AUTO(tc_found_list) list = {0};
     assert_int_equal(judge(hunt), 0);
     add_violation(hunt, "bounded-recovery", "in-view-change");
-    set(add_violation(hunt, "crashes", "a"), "'last_words': 'bad CRC', 'has_attack': true, 'cause': 2, 'traitors': [2],"
+    set(add_violation(hunt, "crashes", "a"), "'last_words': 'bad CRC', 'faults': '', 'cause': 2, 'traitors': [2],"
                                              "'attack_command': 'turncoat run attack.lua', 'minimal': true");
     tc_result_list_findings(hunt, dir, &list);
     assert_int_equal(list.count, 3);
@@ -253,6 +264,7 @@ static void reports_contain_the_violations(void **state)
 {
     json_auto_t *hunt = make_hunt();
     set(add_violation(hunt, "agreement", ""), "'stored': true, 'cause': 2");
+    write_text("found/1-agreement", "shrunk.jsonl", (char[256]){0});
     render(hunt, dir);
     expect_in_file(dir, "junit.xml",
                    (const char *[]){"name=\"byzzfuzz agreement\"", "run 41 &lt;&amp;&gt; differs", "failures=\"1\"",
@@ -285,7 +297,8 @@ static void the_summary_has_names_and_caveats(void **state)
     set(add_violation(hunt, "agreement", ""), "'cause': 2, 'shrunk': 1, 'confirmed': [1, 3], 'traitors': [1]");
     set(hunt, "'replica_names': ['ann', 'bob']");
     expect_brief(hunt, "(oracle agreement).\n  what happened");
-    expect_brief(hunt, "with bob as the traitor. It recurred in only 1 of 3");
+    expect_brief(hunt, "(traitor: bob)");
+    expect_brief(hunt, "1 of 3 repetitions");
 
     for (char rule[] = "a"; *rule <= 'z'; ++*rule)
         add_violation(hunt, "crashes", rule);
@@ -293,18 +306,15 @@ static void the_summary_has_names_and_caveats(void **state)
     expect_brief(hunt, "--resume");
 }
 
-/* A traitor is not the cause if the network alone suffices in another run; the report names the run that was shrunk. */
 static void reports_name_the_cause(void **state)
 {
     static const struct {
         const char *members, *sent, *never;
     } cases[] = {
-        {"'cause': 2, 'honest': [0, 20]", "network alone does not suffice (0 of 20 runs without the traitor)",
-         "suffices"},
-        {"'cause': 2, 'honest': [4, 20]", "network alone suffices in 4 of 20 runs without the traitor, not in this one",
-         "does not suffice"},
-        {"'cause': 1, 'honest': [4, 20], 'shrunk_alone': true", "to 2 (of a run without the traitor)",
-         "does not suffice"},
+        {"'cause': 2, 'honest': [4, 20]", "4 of 20 runs without the traitor", "suffices"},
+        {"'cause': 2", "needs a traitor", "runs without"},
+        {"'cause': 1", "network alone suffices, without a traitor; shrunk from 9 faults to 2", "needs a traitor"},
+        {"'cause': 9", "not examined", "shrunk from"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         json_auto_t *hunt = make_hunt();
@@ -322,18 +332,18 @@ static json_t *make_process_hunt(void)
         set(make_hunt(), "'world': 'virtual', 'cluster': '<u>.lua', 'seconds': 100, 'states': 100, 'failed_runs': 2,"
                          "'failure': 'port <u>\\u001b[2J in use', 'rules': [{'name': 'adopts', 'runs': 0}],"
                          "'types': [{'name': 'Commit', 'runs': 2}, {'name': 'New<u>View', 'runs': 0}],"
-                         "'over_time': [{'seconds': 1, 'states': 1}, {'seconds': 100, 'states': 100, 'findings': 1}],"
+                         "'over_time': [{'runs': 1, 'states': 1}, {'runs': 10, 'states': 100}],"
                          "'strategies': [{'name': 'random', 'cannot': 'no <u> key'}, {'name': 'byzzfuzz', 'cannot': '',"
                          "'lacks': 'skew: <u> has no clock', 'runs': 10, 'bitten': 7, 'busy_ns': 100000000000}]");
     set(add_violation(hunt, "crashes", "view.go:12 < :40"),
-        "'stored': true, 'has_attack': true, 'cause': 2, 'honest': [0, 1200], 'live': [2, 3], 'others': [4, 5],"
+        "'stored': true, 'cause': 2, 'honest': [0, 1200], 'live': [2, 3], 'others': [4, 5],"
         "'faults': '{ <u> },\\n{ kill, node = 0 },\\n', 'attack_command': 'turncoat run attack.lua --cluster <u>.lua'");
     return hunt;
 }
 
 static void all_reports_tell_what_was_found_and_what_was_not_tested(void **state)
 {
-    static const char *const parts[] = {"network alone does not suffice (0 of 1,200 runs without the traitor)",
+    static const char *const parts[] = {"0 of 1200 runs without the traitor",
                                         "2 of 3 live runs",
                                         "4 of 5 other seeds",
                                         "node = 0 },",
@@ -346,9 +356,10 @@ static void all_reports_tell_what_was_found_and_what_was_not_tested(void **state
                                         "10 runs (360 an hour), 7 effective faults, 100 states",
                                         NULL};
     json_auto_t *hunt = make_process_hunt();
+    write_text("found/1-crashes", "attack.lua", (char[256]){0});
     render(hunt, dir);
     expect_in_file(dir, "report.html", parts);
-    expect_in_file(dir, "report.html", (const char *[]){"States over time", "Findings over time", "runs/hour", NULL});
+    expect_in_file(dir, "report.html", (const char *[]){"States over time", "runs/hour", NULL});
     expect_in_file(dir, "junit.xml", parts);
     const char *sent = show(hunt, true);
     for (size_t i = 0; parts[i]; i++)
@@ -365,17 +376,6 @@ static void a_hunt_that_could_not_test_proves_nothing(void **state)
     render(hunt, dir);
     expect_in_file(dir, "junit.xml", (const char *[]){"<error type=\"inconclusive\" message=\"some runs ended", NULL});
     expect_in_file(dir, "report.html", (const char *[]){"some runs ended", NULL});
-}
-
-static void write_text(const char *folder, const char *name, char path[static 256])
-{
-    struct tc_error err = {0};
-    struct tc_buf text = {0};
-    snprintf(path, 256, "%s/%s", dir, folder);
-    tc_buf_add(&text, name);
-    assert_int_equal(tc_files_make_path(path, &err), 0);
-    assert_int_equal(tc_out_file(path, name, &text, &err), 0);
-    tc_buf_free(&text);
 }
 
 static void a_merged_report_links_to_the_files_of_its_shards(void **state)

@@ -59,10 +59,22 @@ static json_t *remove_traitor(const json_t *spec, const json_t *attack, const js
     return tc_triage_rank_adversary(run) > 0 ? tc_attack_with(attack, "honest", json_true()) : NULL;
 }
 
+static void remove_parts(struct tc_shrinking *s)
+{
+    tc_shrinking_remove(s, NULL, NULL);
+}
+
+static json_t *vary_seed(const json_t *spec, const json_t *attack, uint32_t number)
+{
+    return tc_attack_with(attack, "seed", json_integer(number));
+}
+
 static struct tc_attack_kind kind = {
     .name = "made-up",
     .counts = {.tries = 1, .shrink_runs = 100, .controls = 1, .seeds = 4, .seeds_enough = 2, .stores = 1, .live = 3},
     .run = run_attack,
+    .shrink = remove_parts,
+    .vary = vary_seed,
     .control = remove_traitor,
     .writes = true};
 
@@ -106,7 +118,7 @@ static bool is_expected(const json_t *value, json_t *expected)
     return is_same;
 }
 
-/* Triages an attack with the parts 1 to 9. `met` becomes its first entry. */
+/* Triages an attack with the parts 1 to 9. */
 static void expect(const char *given, const char *expected)
 {
     static const struct tc_test_source source = {.name = "test", .state_size = sizeof(json_t *), .advance = advance};
@@ -129,7 +141,6 @@ static void expect(const char *given, const char *expected)
                                               .shards = 1,
                                               .is_quiet = true};
     json_auto_t *result = tc_runner_play(&request, &is_interrupted, &err);
-    json_object_set(result, "met", json_array_get(json_object_get(result, "met"), 0));
     if (!is_expected(result, wanted))
         fail_msg("expected %s, found %s %s", expected, json_dumps(result, 0), err.text);
 }
@@ -137,38 +148,37 @@ static void expect(const char *given, const char *expected)
 static void a_finding_goes_through_all_stages(void **state)
 {
     expect("{'needs': [2, 7]}",
-           "{'repeated': true, 'attack': {'parts': [2, 7]}, 'parts': 9, 'kept': 2, 'minimal': true, "
+           "{'repeated': true, 'attack': {'parts': [2, 7]}, 'minimal': true, "
            "'alone': {'findings': []}, 'control': {'of': null}, 'seeds': {'hits': 2, 'of': 2}, 'stored': true, "
-           "'command': 'stored', 'confirmed': 2, 'confirmed_of': 2, 'live': {'hits': 3, 'of': 3, 'why': null}, "
-           "'met': [], 'cut': null, 'error': null}");
+           "'command': 'stored', 'confirmed': {'hits': 2, 'of': 2}, 'live': {'hits': 3, 'of': 3, 'why': null}, "
+           "'met': {'crash': null}, 'cut': null, 'error': null}");
 }
 
 static void the_last_part_is_tried_alone(void **state)
 {
-    expect("{'needs': [9]}", "{'attack': {'parts': [9]}, 'parts': 1, 'tried': 2}");
+    expect("{'needs': [9]}", "{'attack': {'parts': [9]}, 'alone': {'findings': [{'id': 'fork'}]}}");
 }
 
 static void a_finding_that_does_not_repeat_keeps_its_attack(void **state)
 {
     expect("{'counts': {'tries': 3}}", "{'repeated': false, 'attack': {'parts': [1, 2, 3, 4, 5, 6, 7, 8, 9]}, "
-                                       "'confirmed': 0, 'confirmed_of': 3, 'kept': null, 'stored': null}");
+                                       "'confirmed': {'hits': 0, 'of': 3}, 'minimal': null, 'stored': null}");
 }
 
 static void a_history_that_was_seen_is_not_repeated(void **state)
 {
     expect("{'seen': {'traitors': [0]}, 'counts': {'shrink_runs': 0, 'seeds': 0, 'stores': 0}}",
-           "{'repeated': false, 'tried': 1, 'control': {'hits': 0, 'of': 1}, 'seeds': null, 'live': null}");
+           "{'repeated': false, 'confirmed': {'of': 1}, 'control': {'hits': 0, 'of': 1}, 'seeds': null, 'live': null}");
 }
 
 static void a_control_is_used_as_the_kind_says(void **state)
 {
     static const char *const honest = "{'needs': [3, 9], 'needs_no_traitor': true}";
     kind.control_use = TC_CONTROL_REPORTED;
-    expect(honest, "{'control': {'hits': 1}, 'adopted': null, 'run': {'traitors': [0]}}");
+    expect(honest, "{'control': {'hits': 1}, 'run': {'traitors': [0]}}");
     for (kind.control_use = TC_CONTROL_ADOPTED; kind.control_use <= TC_CONTROL_SHRUNK; kind.control_use++) {
-        expect(honest,
-               "{'control': {'hits': 1}, 'adopted': true, 'run': {'traitors': []}, 'attack': {'honest': true}}");
-        expect("{'needs': [3, 9]}", "{'control': {'hits': 0, 'of': 1}, 'adopted': null, 'run': {'traitors': [0]}}");
+        expect(honest, "{'control': {'hits': 1}, 'run': {'traitors': []}, 'attack': {'honest': true}}");
+        expect("{'needs': [3, 9]}", "{'control': {'hits': 0, 'of': 1}, 'run': {'traitors': [0]}}");
     }
     kind.control_use = TC_CONTROL_REPORTED;
 }
@@ -183,7 +193,7 @@ static void a_lucky_attack_gives_way_to_a_steady_one(void **state)
 
 static void other_findings_keep_their_shortest_attack(void **state)
 {
-    expect("{'needs': [2, 7], 'other': [2]}", "{'met': {'finding': {'id': 'crash'}, 'attack': {'parts': [2]}}}");
+    expect("{'needs': [2, 7], 'other': [2]}", "{'met': {'crash': {'attack': {'parts': [2]}}}}");
 }
 
 static void limits_and_errors_keep_the_best_so_far(void **state)
@@ -191,14 +201,14 @@ static void limits_and_errors_keep_the_best_so_far(void **state)
     expect("{'needs': [1], 'counts': {'shrink_runs': 2}}",
            "{'attack': {'parts': [1, 2, 3, 4]}, 'minimal': false, 'stored': true}");
     expect("{'needs': [1], 'vital': 9}",
-           "{'error': 'no cluster', 'kept': 9, 'minimal': false, 'command': 'written', 'stored': null}");
+           "{'error': 'no cluster', 'minimal': false, 'command': 'written', 'stored': null}");
 }
 
 static void only_a_quick_kind_goes_on_after_a_stop(void **state)
 {
     expect("{'needs': [1], 'is_stopped': true}", "{'cut': true, 'repeated': null, 'stored': null}");
     kind.is_quick = true;
-    expect("{'needs': [1], 'is_stopped': true}", "{'cut': true, 'kept': null, 'stored': true, 'live': null}");
+    expect("{'needs': [1], 'is_stopped': true}", "{'cut': true, 'minimal': null, 'stored': true, 'live': null}");
     kind.is_quick = false;
 }
 

@@ -199,12 +199,6 @@ static json_t *vary_attack(const json_t *spec, const json_t *attack, uint32_t nu
     return varied;
 }
 
-static bool count_run(void *shrinking, uint64_t took_ns)
-{
-    tc_shrinking_count_run(shrinking, took_ns);
-    return tc_shrinking_can_go_on(shrinking);
-}
-
 static size_t count_kept(const json_t *run)
 {
     return json_array_size(json_object_get(run, "kept"));
@@ -222,36 +216,38 @@ static bool shrink_tape(struct tc_shrinking *s, const json_t *attack)
 {
     struct tc_run_request request;
     struct tc_error err = {0};
-    const bool is_first = !tc_json_has(s->attack, "parts");
-    const int is_shown = request_replay(s->job, attack, s->finding, &request, &err);
-    const struct tc_tape_shrinking how = {&request, own.trial, tc_json_string(s->finding, "id"), count_run, s};
+    const json_t *finding = json_object_get(s->result, "finding");
+    const bool is_first = !tc_json_has(json_object_get(s->result, "attack"), "parts");
+    const int is_shown = request_replay(s->job, attack, finding, &request, &err);
+    const struct tc_tape_shrinking how = {&request, own.trial, tc_json_string(finding, "id"), tc_shrinking_count_run,
+                                          s};
     json_auto_t *run = is_shown > 0 ? tc_tape_shrink(&how, &err) : NULL;
     if (!run && is_first && err.code != TC_ENOT_FOUND)
         s->error = err;
-    if (run && (is_first || is_better(run, s->run))) {
-        s->parts = (uint32_t)tc_json_integer(run, "decisions");
-        s->is_minimal = tc_json_true(run, "minimal");
-        json_t *parts = json_incref(json_object_get(run, "kept"));
-        tc_shrinking_adopt(s, tc_attack_with(attack, "parts", parts), json_incref(run));
+    if (run && (is_first || is_better(run, json_object_get(s->result, "run")))) {
+        json_auto_t *shrunk = tc_attack_with(attack, "parts", json_incref(json_object_get(run, "kept")));
+        json_object_set(s->result, "minimal", json_object_get(run, "minimal"));
+        tc_shrinking_adopt(s, shrunk, run);
     }
     return run != NULL;
 }
 
-/* Injected messages can depend on so many earlier ones that few decisions can be removed. Other seeds may need fewer.
- */
+/* Injected messages can depend on so many earlier ones that few decisions can be removed. The strategy's next runs may
+ * need fewer. The index of the strategy performance is no such number. */
 static void shrink_attack(struct tc_shrinking *s)
 {
-    json_auto_t *first = json_incref(s->attack);
+    json_auto_t *first = json_incref(json_object_get(s->result, "attack"));
     uint64_t events = 0;
-    if (!shrink_tape(s, first) || !own.trial)
+    if (!tc_shrinking_can_go_on(s) || !shrink_tape(s, first) || !own.trial)
         return;
     for (uint32_t number = 1, compared = 0; compared < OTHERS_MAX && events < OTHERS_EVENTS; number++) {
-        if (count_kept(s->run) <= TC_TAPE_READABLE || !tc_shrinking_can_go_on(s))
+        const json_t *best = json_object_get(s->result, "run");
+        if (count_kept(best) <= TC_TAPE_READABLE || !tc_shrinking_can_go_on(s))
             return;
         json_auto_t *other = vary_attack(s->job->spec, first, number);
-        if (tc_json_is(s->job->spec, "strategy", "twins")) /* its scenario follows the index, and not the seed */
+        if (!tc_json_is(s->job->spec, "strategy", "performance"))
             tc_json_set(other, "index", json_integer(tc_json_integer(first, "index") + number));
-        const uint64_t tried = (uint64_t)tc_json_integer(s->run, "tried");
+        const uint64_t tried = (uint64_t)tc_json_integer(best, "tried");
         const bool is_shrunk = shrink_tape(s, other);
         tc_job_beat();
         compared += is_shrunk;

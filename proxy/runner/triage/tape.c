@@ -8,7 +8,7 @@
 #include "proxy/base/net/loop.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/protocol/registry/registry.h"
-#include "reports/json.h"
+#include "reports/result/violations.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -234,13 +234,13 @@ static int search_smallest(struct shrinking *s, bool *left_out, struct tc_shrink
     return tc_shrink(s->tape->choice_count, left_out, &how, run_without, s, out);
 }
 
-static const char *find_cause(const struct shrinking *s, const bool *left_out)
+static int find_cause(const struct shrinking *s, const bool *left_out)
 {
     if (tc_nodeset_count_replicas(&s->traitors) > s->how->request->scenario->cluster.cluster.f)
-        return "outside";
+        return TC_HUNT_OUTSIDE;
     if (!tc_nodeset_empty(&s->traitors))
-        return "traitor";
-    return has_forgeries(s->tape, left_out) ? "forged" : "network";
+        return TC_HUNT_TRAITOR;
+    return has_forgeries(s->tape, left_out) ? TC_HUNT_FORGED : TC_HUNT_NETWORK;
 }
 
 static json_t *describe_shrunk(const struct shrinking *s, const bool *left_out, const struct tc_shrink_result *result)
@@ -250,7 +250,7 @@ static json_t *describe_shrunk(const struct shrinking *s, const bool *left_out, 
         if (!left_out[i])
             json_array_append_new(kept, json_integer(i));
     const json_int_t first = json_integer_value(json_array_get(kept, 0)) + 1;
-    json_t *run = json_pack("{s:[O], s:o, s:b, s:s, s:o, s:i, s:i, s:b}", "findings", s->finding, "traitors",
+    json_t *run = json_pack("{s:[O], s:o, s:b, s:i, s:o, s:i, s:i, s:b}", "findings", s->finding, "traitors",
                             tc_json_nodes(&s->traitors), "forges", has_forgeries(s->tape, left_out), "cause",
                             find_cause(s, left_out), "kept", kept, "decisions", (int)s->tape->choice_count, "tried",
                             (int)result->tried, "minimal", result->minimal);
@@ -296,21 +296,11 @@ bool *tc_tape_list_left_out(const struct tc_tape *tape, const json_t *kept)
 
 void tc_tape_write_note(const json_t *run, char *note, size_t size)
 {
-    static const char *const causes[][2] = {{"network", "network alone suffices"},
-                                            {"traitor", "needs a traitor"},
-                                            {"forged", "needs forged bytes"},
-                                            {"outside", "outside the model"}};
-    const size_t kept = json_array_size(json_object_get(run, "kept"));
+    json_auto_t *violation = json_copy((json_t *)run);
     TC_AUTO(tc_buf) text = {0};
-    tc_buf_format(&text, "shrunk from %" PRId64 " faults to %zu", tc_json_integer(run, "decisions"), kept);
-    if (kept == 0)
-        tc_buf_add(&text, ": no fault is needed, it also occurs without one");
-    else if (!tc_json_true(run, "minimal"))
-        tc_buf_add(&text, " (perhaps not minimal: shrinking ended early)");
+    tc_json_set(violation, "shrunk", tc_json_count(json_array_size(json_object_get(run, "kept"))));
+    tc_violation_add_cause(violation, &text);
     if (tc_json_has(run, "first_bad"))
         tc_buf_format(&text, "; first fault kept %s", tc_json_string(run, "first_bad"));
-    for (size_t i = 0; kept > 0 && i < sizeof causes / sizeof *causes; i++)
-        if (tc_json_is(run, "cause", causes[i][0]))
-            tc_buf_format(&text, "; %s", causes[i][1]);
     snprintf(note, size, "%s", tc_buf_get(&text));
 }

@@ -35,7 +35,7 @@ json_t *tc_tape_shrink(const struct tc_tape_shrinking *how, struct tc_error *err
 
 /* The request's `left_out` for such a list `kept`. The caller frees it. NULL: there is no memory. */
 bool *tc_tape_list_left_out(const struct tc_tape *tape, const json_t *kept);
-/* Writes the note of a shrunk run's report, such as "shrunk from 87 faults to 2; …; needs a traitor". */
+/* Writes the note of a shrunk run's report, with its cause and its first fault. */
 void tc_tape_write_note(const json_t *run, char *note, size_t size);
 
 #endif

@@ -1,7 +1,7 @@
-/* The triage of a finding: a nested source that takes an attack through these stages, each in batches of its own.
+/* The triage of a finding: a nested source that takes an attack through these stages. The first four are one batch.
  *
  *   repeat    tries the candidates in order, until one shows the finding: the last part alone, then the whole attack
- *   shrink    removes parts while the finding remains, in one batch
+ *   shrink    removes parts while the finding remains
  *   control   runs the attack without its traitor, or without its doubtful message
  *   seeds     counts the other seeds that show it. If at most half do, it shrinks again, with two seeds in each step
  *   store     makes the run that the user gets
@@ -11,10 +11,9 @@
  * what its kind needs. A *run* is the small JSON object that a kind makes of one run of an attack. Triage reads these
  * members, and hands the others on:
  *
- *   findings     objects with an `id`. The run *shows* the finding if one has its id; an id of "" stands for any
+ *   findings     objects with an `id`. The run *shows* the finding if one has its id
  *   traitors     optional list; of two attacks, the one with fewer is the better
  *   forges       optional: true if it has forged bytes, which makes it worse than one without
- *   dir          optional: its directory, below job->dir. In the result it is the path that is valid then
  *   cost         optional: as how many runs it counts for `shrink_runs`; 1 by default
  *   duration_ns  optional, of a stored run: a live run starts only if the budget has this much left, and 3 s
  *   command      optional, of a stored run
@@ -27,22 +26,19 @@
  *   limit_ns         optional: the time limit of one run
  *   live_need        optional: the enum tc_batch_need of a live run; the machine by default
  *
- * The result has these members. Those of a stage that was not made are missing.
+ * The result has these members. Those of a stage that was not made are missing. A *rate* is {hits, of}.
  *
- *   attack, run, finding     the best attack, its latest run, and the finding in it; without `run` those of the spec
- *   repeated                 whether a candidate has shown the finding
- *   alone                    the run of the first candidate, whatever it showed
- *   confirmed, confirmed_of  the runs of the stages repeat and store that showed it; all that had this attack
- *   parts, kept              the numbers of parts before and after shrinking
- *   minimal, tried           whether no further part can be removed; the runs of the stages repeat and shrink
- *   control                  {hits, of, run}: `run` showed it, or is the last. Only {} if the attack needs no control
- *   adopted                  true: the attack comes from its control
- *   seeds                    {hits, of}
- *   stored, dir, command     whether a stored run showed it; where its files are; the line that repeats it
- *   live                     {hits, of, why}: `why` tells why fewer runs were made than asked for
- *   met                      other findings that are not known, each {finding, attack, run} with its shortest attack
- *   error                    why a batch before the live ones failed; the stages after it are left out
- *   cut                      true: a stop, an interrupt or the budget ended it early */
+ *   attack, run, finding  the best attack, its latest run, and the finding in it; without `run` those of the spec
+ *   repeated              whether a candidate has shown the finding
+ *   alone                 the run of the first candidate, whatever it showed, with the `dir` below
+ *   confirmed             the rate of the runs of the stages repeat and store
+ *   minimal               whether no further part can be removed
+ *   control               a rate with `run`, which showed it, or is the last. Only {} if the attack needs no control
+ *   seeds, live           rates; the `why` of the second tells why fewer runs were made than asked for
+ *   stored, dir, command  whether a stored run showed it; where the files are; the line that repeats it
+ *   met                   by identity, other findings that are not known: {finding, attack, traitors} of the shortest
+ *   error                 why a stage before the live runs failed; those after it are left out
+ *   cut                   true: a stop, an interrupt or the budget ended it early */
 #ifndef TC_RUNNER_TRIAGE_H
 #define TC_RUNNER_TRIAGE_H
 
@@ -78,23 +74,18 @@ struct tc_attempt {
     const struct tc_job *job;
     enum tc_attempt_mode mode;
     const json_t *attack, *finding;
-    const json_t *result; /* of the triage before this batch */
-    const char *batch;    /* the name of the batch, which is unique in this triage and can name a directory */
-    uint32_t number;      /* of the earlier tries of this attack in this batch */
+    const json_t *result; /* of the triage so far */
 };
 
-/* The batch that shrinks, in its worker. A kind's `shrink` may set `parts`, `is_minimal` and `error`. */
+/* The batch that shrinks, in its worker. */
 struct tc_shrinking {
     const struct tc_job *job;
-    json_t *attack, *run, *finding; /* the best so far, valid until the next step */
-    uint32_t parts, tried;          /* `parts`: before shrinking */
-    bool is_minimal;
-    struct tc_error error; /* ends shrinking if it has a code */
-    struct tc_shrinking_state *_state;
+    json_t *result;        /* so far. Its `attack`, `run` and `finding` are valid until the next step */
+    struct tc_error error; /* ends the triage if it has a code */
 };
 
-/* A kind of attack. Only `name`, `counts` and `run` are required. A function that returns JSON returns a new reference.
- * `list_candidates`, `control` and `vary` are also called in the command's process, and work on JSON only. */
+/* A kind of attack. It needs `name`, `counts` and `run`; `shrink` if it has `shrink_runs`; and `vary` if it uses other
+ * seeds. Its functions are called in workers. One that returns JSON returns a new reference. */
 struct tc_attack_kind {
     const char *name;
     struct tc_triage_counts counts;
@@ -103,18 +94,18 @@ struct tc_attack_kind {
     json_t *(*run)(const struct tc_attempt *attempt, struct tc_error *err);
     /* The attacks of the stage repeat, the most wanted first. One with the member `tries` gets that many. */
     json_t *(*list_candidates)(const json_t *spec);
-    /* In place of tc_shrinking_remove on `parts`. It calls the functions below. */
+    /* Shrinks the best attack by the functions below, and sets `minimal`. */
     void (*shrink)(struct tc_shrinking *s);
     /* The control of an attack that has made this run. NULL: it needs none. */
     json_t *(*control)(const json_t *spec, const json_t *attack, const json_t *run);
-    /* The attack with its other seed of this number, from 1 on. By default the number is added to `seed`. */
+    /* The attack with its other seed of this number, from 1 on. */
     json_t *(*vary)(const json_t *spec, const json_t *attack, uint32_t number);
     /* What a control that shows the finding is: only reported, the better attack, or one that must be shrunk first. */
     enum { TC_CONTROL_REPORTED, TC_CONTROL_ADOPTED, TC_CONTROL_SHRUNK } control_use;
-    /* After shrinking, also if that was stopped, `run` is called with TC_ATTEMPT_WRITTEN. It writes the attack's files
+    /* Before the stage store, also after a stop, `run` is called with TC_ATTEMPT_WRITTEN. It writes the attack's files
      * into job->dir, and returns an object that may have `command`. So the best attack outlasts an interrupt. */
     bool writes;
-    /* Its runs take no time to speak of, so that the stages repeat and store are made even after a stop. */
+    /* Its runs take no time to speak of, so that a run is stored even after a stop. */
     bool is_quick;
 };
 
@@ -138,12 +129,13 @@ bool tc_shrinking_can_go_on(const struct tc_shrinking *s);
 bool tc_shrinking_try(struct tc_shrinking *s, json_t *attack);
 /* Makes an attack of the one that removal began with, and the elements that are left. NULL: there is no such attack. */
 typedef json_t *tc_rebuild_fn(const json_t *attack, json_t *kept);
-/* Removes as many elements of the list as it can, the last ones first, and sets `is_minimal`. Without `rebuild`, the
- * elements are the attack's `parts`. */
+/* Removes as many elements of the list as it can, the last ones first, and sets `minimal`. If `list` and `rebuild` are
+ * NULL, the elements are the attack's `parts`. */
 void tc_shrinking_remove(struct tc_shrinking *s, const json_t *list, tc_rebuild_fn *rebuild);
 
-/* For a kind that makes the runs itself: counts one that took so long; and takes over a better attack and its run. */
-void tc_shrinking_count_run(struct tc_shrinking *s, uint64_t took_ns);
+/* For a kind that makes the runs itself: notes one that took so long, and returns whether shrinking can go on. */
+bool tc_shrinking_count_run(void *shrinking, uint64_t took_ns);
+/* Makes this attack and its run the best. */
 void tc_shrinking_adopt(struct tc_shrinking *s, json_t *attack, json_t *run);
 
 #endif

@@ -331,14 +331,14 @@ static json_t *join_parts(const json_t *attack, json_t *parts)
 
 static const json_t *get_faults(const struct tc_shrinking *s)
 {
-    return json_object_get(s->attack, "parts");
+    return json_object_get(json_object_get(s->result, "attack"), "parts");
 }
 
 /* Takes over the reference. A schedule of NULL, or one without faults, is not tried. */
 static void try_faults(struct tc_shrinking *s, json_t *faults)
 {
     if (tc_schedule_count(faults) > 0)
-        (void)tc_shrinking_try(s, tc_attack_with(s->attack, "parts", json_incref(faults)));
+        (void)tc_shrinking_try(s, tc_attack_with(json_object_get(s->result, "attack"), "parts", json_incref(faults)));
     json_decref(faults);
 }
 
@@ -349,7 +349,7 @@ static void shrink_attack(struct tc_shrinking *s)
     json_auto_t *parts = tc_schedule_split(get_faults(s));
     tc_shrinking_remove(s, parts, join_parts);
     try_faults(s, tc_schedule_without_traitors(get_faults(s)));
-    tc_shrinking_remove(s, get_faults(s), NULL);
+    tc_shrinking_remove(s, NULL, NULL);
     for (uint32_t at = 0; tc_draws_get_world(s->job->spec)->can_repeat && at < tc_schedule_count(get_faults(s)); at++)
         for (size_t k = 0; k < sizeof keys / sizeof *keys; k++)
             try_faults(s, tc_schedule_without_key(get_faults(s), at, keys[k]));

@@ -240,7 +240,7 @@ static void count_blocks(struct tc_hunt *hunt)
     for (struct tc_hunt_block *block; (block = STAILQ_FIRST(&hunt->blocks));) {
         for (size_t i = 0; i < json_array_size(block->ended) && !hunt->is_over; i++) {
             json_t *outcome = json_array_get(block->ended, i);
-            tc_hunt_learn(hunt, outcome, tc_json_number(outcome, "ended_s"));
+            tc_hunt_learn(hunt, outcome);
             if (!examines_at_once(hunt->spec))
                 count_tally(hunt, outcome);
         }

@@ -13,7 +13,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define RECOVERIES 4 /* the settings of lua/hunt/survey.lua */
+#define RECOVERIES 4  /* the settings of lua/hunt/survey.lua */
+#define POINT_STEP 32 /* the plot gets a point whenever the runs have grown by one in so many */
 #define RUN_FACTOR 30
 #define RUN_MIN_NS UINT64_C(30000000000)
 #define RUN_MAX_NS UINT64_C(600000000000)
@@ -59,20 +60,21 @@ static void add_pairs(json_t *had, const json_t *pairs)
     }
 }
 
-void tc_hunt_learn(struct tc_hunt *hunt, const json_t *outcome, double seconds)
+void tc_hunt_learn(struct tc_hunt *hunt, const json_t *outcome)
 {
     const json_t *reached = json_object_get(outcome, "reached");
-    const uint64_t states = tc_corpus_states(hunt->corpus);
+    json_t *points = json_object_get(hunt->result, "over_time");
+    const uint64_t last = (uint64_t)tc_json_integer(json_array_get(points, json_array_size(points) - 1), "runs");
     struct tc_error err = {0};
     for (size_t i = 0; i < json_array_size(reached) && !err.code; i++) {
         add_pairs(json_object_get(hunt->facts, "had"), json_object_get(json_array_get(reached, i), "pairs"));
         if (tc_corpus_add(hunt->corpus, json_array_get(reached, i), &err) < 0)
             tc_hunt_set_error(hunt, tc_json_text(err.text));
     }
-    if (json_array_size(reached) > 0)
-        json_array_append_new(hunt->steps, json_pack("{s:f, s:o, s:o}", "seconds", seconds, "runs",
-                                                     tc_json_count(tc_hunt_count_runs(outcome)), "states",
-                                                     tc_json_count(tc_corpus_states(hunt->corpus) - states)));
+    hunt->learned += tc_hunt_count_runs(outcome);
+    if (json_array_size(reached) > 0 && hunt->learned >= last + last / POINT_STEP)
+        json_array_append_new(points, json_pack("{s:o, s:o}", "runs", tc_json_count(hunt->learned), "states",
+                                                tc_json_count(tc_corpus_states(hunt->corpus))));
 }
 
 static json_t *read_corpus(const struct tc_job *job, struct tc_error *err)
@@ -85,7 +87,7 @@ static void take_corpus(struct tc_campaign *campaign, const struct tc_batch_end 
 {
     if (end->state == TC_BATCH_FAILED)
         fail_hunt(campaign->state, &end->error);
-    tc_hunt_learn(campaign->state, end->outcome, 0);
+    tc_hunt_learn(campaign->state, end->outcome);
 }
 
 /* A merge leaves the user's corpus alone, and gets a copy of it. */
@@ -116,7 +118,7 @@ static void take_survey(struct tc_campaign *campaign, const struct tc_batch_end 
     json_object_set_new(hunt->facts, "unlisted", unlisted);
     json_array_extend(json_object_get(hunt->facts, "sent"), json_object_get(end->outcome, "sent"));
     tc_findings_add(hunt, end->outcome, end->ended_s, true);
-    tc_hunt_learn(hunt, end->outcome, end->ended_s);
+    tc_hunt_learn(hunt, end->outcome);
     if (tc_json_has(end->outcome, "error"))
         tc_hunt_set_error(hunt, json_incref(json_object_get(end->outcome, "error")));
 }
@@ -226,8 +228,7 @@ static json_t *advance(struct tc_campaign *campaign)
                                  .spec = campaign->spec,
                                  .tally = json_pack("{s:{}}", "findings"),
                                  .examined = json_object(),
-                                 .result = json_pack("{s:[]}", "slowest"),
-                                 .steps = json_array(),
+                                 .result = json_pack("{s:[], s:[]}", "slowest", "over_time"),
                                  .counted = json_object()};
     while (!hunt->has_failed && hunt->stage < sizeof stages / sizeof *stages) {
         const bool has_added = stages[hunt->stage].add(hunt);
@@ -250,7 +251,6 @@ static void release(struct tc_campaign *campaign)
     json_decref(hunt->tally);
     json_decref(hunt->examined);
     json_decref(hunt->result);
-    json_decref(hunt->steps);
     json_decref(hunt->counted);
 }
 

@@ -4,13 +4,11 @@
  * A first batch gives a new finding its directory and its attack.lua, and puts the run that had it into the ledger. The
  * triage begins from that outcome, so a resumed hunt and a merge examine the same run, whichever they see first. */
 #include "hunt.h"
-#include "schedule.h"
 #include "sums.h"
 
 #include "proxy/base/files/files.h"
 #include "proxy/runner/triage/recorded.h"
 #include "reports/findings/known.h"
-#include "reports/result/violations.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -232,17 +230,16 @@ void tc_findings_add(struct tc_hunt *hunt, json_t *outcome, double seconds, bool
 /* They are listed only now, so that the findings of the search do not depend on when a triage has ended. */
 static void list_met(struct tc_hunt *hunt, const json_t *examined, json_t *ids)
 {
-    const json_t *met = get(get(examined, "triage"), "met");
-    const uint64_t run = (uint64_t)tc_json_integer(get(examined, "first"), "run");
-    for (size_t i = 0; i < json_array_size(met); i++) {
-        const json_t *entry = json_array_get(met, i);
-        const char *id = tc_json_string(get(entry, "finding"), "id");
-        json_auto_t *part = json_object();
-        json_auto_t *origin = json_pack("{s:I, s:O*, s:O*}", "run", (json_int_t)run, "attack", get(entry, "attack"),
-                                        "traitors", get(get(entry, "run"), "traitors"));
+    const char *id;
+    json_t *entry, *run = get(get(examined, "first"), "run");
+    json_object_foreach(get(get(examined, "triage"), "met"), id, entry)
+    {
+        json_auto_t *part = json_object(), *origin = json_copy(entry);
         if (get(get_listed(hunt), id))
             continue;
-        tc_sums_add_finding(part, tc_draws_get_strategy(hunt->spec, run), origin, get(entry, "finding"));
+        json_object_set(origin, "run", run);
+        tc_sums_add_finding(part, tc_draws_get_strategy(hunt->spec, (uint64_t)json_integer_value(run)), origin,
+                            get(entry, "finding"));
         add_finding(hunt, id, get(get(part, "findings"), id), tc_campaign_get_seconds(hunt->campaign), false);
         tc_json_set(ids, id, json_true());
     }
@@ -258,83 +255,4 @@ bool tc_findings_examine_rest(struct tc_hunt *hunt)
         list_met(hunt, get(hunt->examined, id), met);
     json_object_foreach(get_listed(hunt), id, value) has_added |= examine_finding(hunt, id, get(met, id) != NULL);
     return has_added;
-}
-
-/* ---- the result ---- */
-
-/* `run` is that of the triage, and `control` tells whether it was tried without a traitor. */
-static enum tc_hunt_cause find_cause(const json_t *spec, const json_t *triage)
-{
-    static const char *const names[] = {[TC_HUNT_NETWORK] = "network",
-                                        [TC_HUNT_TRAITOR] = "traitor",
-                                        [TC_HUNT_FORGED] = "forged",
-                                        [TC_HUNT_OUTSIDE] = "outside"};
-    const json_t *run = get(triage, "run");
-    for (enum tc_hunt_cause cause = TC_HUNT_NETWORK; cause <= TC_HUNT_OUTSIDE; cause++)
-        if (tc_json_is(run, "cause", names[cause]))
-            return cause;
-    if (!run || !tc_draws_has_schedules(spec))
-        return TC_HUNT_UNKNOWN;
-    if (json_array_size(get(run, "traitors")) == 0)
-        return TC_HUNT_NETWORK;
-    return get(triage, "control") ? TC_HUNT_TRAITOR : TC_HUNT_UNKNOWN;
-}
-
-static json_t *make_pair(const json_t *object, const char *part, const char *whole)
-{
-    return json_pack("[II]", (json_int_t)tc_json_integer(object, part), (json_int_t)tc_json_integer(object, whole));
-}
-
-/* For schedules, `honest` counts the runs of the whole hunt without a traitor. */
-static void describe_schedule(const struct tc_hunt *hunt, const json_t *record, const json_t *examined, json_t *v)
-{
-    const json_t *triage = get(examined, "triage"), *first = get(examined ? examined : record, "first");
-    const json_t *faults = get(get(triage ? triage : first, "attack"), "parts");
-    const int64_t honest = tc_json_integer(record, "honest"), all = tc_json_integer(hunt->tally, "honest_runs");
-    struct tc_buf lines = {0};
-    tc_schedule_write_lines(faults, "", &lines);
-    tc_json_set(v, "faults", tc_json_take_text(&lines));
-    tc_json_set(v, "has_attack", json_boolean(get(examined, "command")));
-    tc_json_set(v, "honest", json_pack("[II]", (json_int_t)honest, (json_int_t)(all > honest ? all : honest)));
-    if (!get(triage, "run"))
-        return;
-    tc_json_set(v, "decisions", json_integer(tc_schedule_count_faults(get(get(first, "attack"), "parts"))));
-    tc_json_set(v, "shrunk", json_integer(tc_schedule_count_faults(faults)));
-}
-
-json_t *tc_findings_describe(const struct tc_hunt *hunt, const char *id)
-{
-    const json_t *record = get(get_listed(hunt), id), *examined = get(hunt->examined, id);
-    const json_t *first = get(examined ? examined : record, "first"), *triage = get(examined, "triage");
-    const json_t *run = get(triage, "run"), *seeds = get(triage, "seeds"), *live = get(triage, "live");
-    const bool is_trial = !tc_json_true(hunt->spec, "by_schedules");
-    const char *dir = tc_json_string(examined, "dir");
-    const json_t *command = get(get(triage, "command") ? triage : get(run, "command") ? run : examined, "command");
-    json_t *v = json_copy(get(triage ? triage : first, "finding"));
-    json_object_set(v, "without_attack", get(get(first, "finding"), "without_attack"));
-    tc_json_set(v, "stored", json_boolean(is_trial ? run != NULL : get(triage, "stored") != NULL));
-    tc_json_set(v, "cause", json_integer(find_cause(hunt->spec, triage)));
-    tc_json_set(v, "traitors",
-                get(run ? run : first, "traitors") ? json_copy(get(run ? run : first, "traitors")) : json_array());
-    tc_json_set(v, "confirmed", make_pair(triage, "confirmed", "confirmed_of"));
-    tc_json_set(v, "neighbours", make_pair(is_trial ? seeds : NULL, "hits", "of"));
-    tc_json_set(v, "others", make_pair(is_trial ? NULL : seeds, "hits", "of"));
-    tc_json_set(v, "honest", make_pair(get(triage, "control"), "hits", "of"));
-    tc_json_set(v, "live", make_pair(live, "hits", "of"));
-    tc_json_set(v, "live_why", tc_json_text(tc_json_string(live, "why")));
-    tc_json_set(v, "decisions", json_integer(tc_json_integer(triage, "parts")));
-    tc_json_set(v, "shrunk", json_integer(tc_json_integer(triage, "kept")));
-    json_object_set(v, "shrunk_run", get(first, "run"));
-    tc_json_set(v, "shrunk_alone", json_boolean(is_trial && tc_json_true(triage, "adopted")));
-    tc_json_set(v, "shrink_runs", json_integer(get(triage, "parts") ? tc_json_integer(triage, "tried") : 0));
-    tc_json_set(v, "minimal", json_boolean(tc_json_true(triage, "minimal")));
-    tc_json_set(v, "first_bad", tc_json_text(tc_json_string(run, "first_bad")));
-    tc_json_set(v, "dir",
-                hunt->campaign->is_merge || !*dir ? tc_json_text(dir) : json_sprintf("found/%s", basename(dir)));
-    tc_json_set(v, "attack_command", tc_json_text(is_trial ? "" : json_string_value(command)));
-    tc_json_set(v, "has_attack", json_false());
-    tc_json_set(v, "faults", json_string(""));
-    if (tc_draws_has_schedules(hunt->spec))
-        describe_schedule(hunt, record, examined, v);
-    return v;
 }

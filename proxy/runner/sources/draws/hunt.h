@@ -25,8 +25,8 @@ struct tc_hunt {
     json_t *facts; /* as in runs.h, with `limits`, `actions`, `pairs_of` and `unlisted`; NULL: the survey is missing */
     json_t *tally;
     json_t *examined; /* by identity: {first, dir, command, triage}, where `first` is as in the tally */
-    json_t *result;   /* the members that are collected as they are: `slowest`, `error`, `code_coverage` */
-    json_t *steps;    /* for the plots: {seconds, runs, states} that each block has added */
+    json_t *result;   /* the members that are collected as they are: `slowest`, `over_time`, `error` and others */
+    uint64_t learned; /* runs that the corpus has seen */
     struct tc_corpus *corpus;
 
     /* The search of one shard. A merge makes one after the other. */
@@ -45,7 +45,7 @@ void tc_hunt_add_batch(struct tc_hunt *hunt, struct tc_test_batch batch);
 /* Ends the search because of an error, which it takes over. The result keeps the first. */
 void tc_hunt_set_error(struct tc_hunt *hunt, json_t *text);
 /* Adds the `reached` of an outcome to the corpus and to the facts. */
-void tc_hunt_learn(struct tc_hunt *hunt, const json_t *outcome, double seconds);
+void tc_hunt_learn(struct tc_hunt *hunt, const json_t *outcome);
 
 /* ---- blocks.c ---- */
 
@@ -63,8 +63,6 @@ void tc_blocks_end(struct tc_hunt *hunt);
 void tc_findings_add(struct tc_hunt *hunt, json_t *outcome, double seconds, bool is_survey);
 /* After the search, examines the findings of a merge, and those that only shrinking has met. False: there are none. */
 bool tc_findings_examine_rest(struct tc_hunt *hunt);
-/* The members of a violation that come from its examination, as a new reference. */
-json_t *tc_findings_describe(const struct tc_hunt *hunt, const char *id);
 
 /* ---- result.c ---- */
 

@@ -1,5 +1,6 @@
 /* result.json of a hunt. reports/result/violations.h lists its keys. */
 #include "hunt.h"
+#include "schedule.h"
 #include "sums.h"
 
 #include "proxy/base/formats.h"
@@ -8,10 +9,8 @@
 #include "reports/result/violations.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
-#define POINTS_MAX  256
 #define SLOWEST_MAX 16
 
 static json_t *get(const json_t *object, const char *name)
@@ -21,65 +20,33 @@ static json_t *get(const json_t *object, const char *name)
 
 /* ---- lists ---- */
 
-typedef bool precedes_fn(const json_t *one, const json_t *other);
-
-/* Most lists are nearly in order already. Equal elements keep theirs. */
-static json_t *sort_list(json_t *list, precedes_fn *precedes)
+/* Sorts objects by a text or a number, which `sign` multiplies. Equal ones keep their order. */
+static json_t *sort_list(json_t *list, const char *key, double sign)
 {
     for (size_t i = 1; i < json_array_size(list); i++) {
         json_auto_t *moved = json_incref(json_array_get(list, i));
         size_t at = i;
-        for (; at > 0 && precedes(moved, json_array_get(list, at - 1)); at--)
-            json_array_set(list, at, json_array_get(list, at - 1));
+        for (; at > 0; at--) {
+            json_t *other = json_array_get(list, at - 1);
+            const int order = strcmp(tc_json_string(moved, key), tc_json_string(other, key));
+            if (order + sign * (tc_json_number(moved, key) - tc_json_number(other, key)) >= 0)
+                break;
+            json_array_set(list, at, other);
+        }
         json_array_set(list, at, moved);
     }
     return list;
 }
 
-static bool has_lower_id(const json_t *one, const json_t *other)
-{
-    return strcmp(tc_json_string(one, "id"), tc_json_string(other, "id")) < 0;
-}
-
-static bool has_lower_name(const json_t *one, const json_t *other)
-{
-    return strcmp(tc_json_string(one, "name"), tc_json_string(other, "name")) < 0;
-}
-
-static bool is_found_earlier(const json_t *one, const json_t *other)
-{
-    const int64_t run = tc_json_integer(get(one, "all"), "first_run"),
-                  its = tc_json_integer(get(other, "all"), "first_run");
-    return run != its ? run < its : has_lower_id(one, other);
-}
-
-static bool is_slower(const json_t *one, const json_t *other)
-{
-    const int64_t round = tc_json_integer(one, "round"), its = tc_json_integer(other, "round");
-    return round != its ? round < its : tc_json_number(one, "times") > tc_json_number(other, "times");
-}
-
-static bool is_sooner(const json_t *one, const json_t *other)
-{
-    return tc_json_number(one, "seconds") < tc_json_number(other, "seconds");
-}
-
-/* {runs, first_run, first_seconds} of an occurrence, which may be NULL. */
-static json_t *describe_first(const json_t *occurrence)
-{
-    return json_pack("{s:I, s:O?, s:f}", "runs", (json_int_t)tc_json_integer(occurrence, "runs"), "first_run",
-                     get(occurrence, "first_run"), "first_seconds", tc_json_number(occurrence, "first_seconds"));
-}
-
-/* An object with `name` for each member of the tally's list, which is a count or an occurrence. */
+/* An object with `name` for each member of the tally's list, which is a count of runs or an occurrence. */
 static json_t *list_named(const struct tc_hunt *hunt, const char *list)
 {
     const char *name;
     json_t *value, *named = json_array();
     json_object_foreach(get(hunt->tally, list), name, value)
     {
-        json_t *item = json_pack("{s:s}", "name", name);
-        json_object_update_new(item, json_is_object(value) ? describe_first(value) : json_pack("{s:O}", "runs", value));
+        json_t *item = json_pack("{s:s, s:O}", "name", name, "runs", value);
+        json_object_update(item, value);
         json_array_append_new(named, item);
     }
     return named;
@@ -87,57 +54,88 @@ static json_t *list_named(const struct tc_hunt *hunt, const char *list)
 
 /* ---- findings ---- */
 
+/* A schedule needs its traitor only if its control was tried. Its `{ "heal" }` is no fault. */
+static void add_schedule(const json_t *first, const json_t *triage, json_t *v)
+{
+    const json_t *faults = get(get(triage ? triage : first, "attack"), "parts");
+    struct tc_buf lines = {0};
+    tc_schedule_write_lines(faults, "", &lines);
+    tc_json_set(v, "faults", tc_json_take_text(&lines));
+    if (!get(triage, "run"))
+        return;
+    if (json_array_size(get(v, "traitors")) == 0)
+        tc_json_set(v, "cause", json_integer(TC_HUNT_NETWORK));
+    else if (get(triage, "control"))
+        tc_json_set(v, "cause", json_integer(TC_HUNT_TRAITOR));
+    tc_json_set(v, "decisions", json_integer(tc_schedule_count_faults(get(get(first, "attack"), "parts"))));
+    tc_json_set(v, "shrunk", json_integer(tc_schedule_count_faults(faults)));
+}
+
+/* `first` is the run that was examined, or else the first with the finding. */
+static void add_examination(const struct tc_hunt *hunt, const json_t *examined, const json_t *first, json_t *v)
+{
+    static const char *const rates[][2] = {
+        {"confirmed", "confirmed"}, {"others", "seeds"}, {"honest", "control"}, {"live", "live"}};
+    static const char *const of_run[] = {"traitors", "cause", "decisions", "first_bad"};
+    const json_t *triage = get(examined, "triage"), *run = get(triage, "run");
+    const char *dir = tc_json_string(examined, "dir");
+    json_object_set(v, "traitors", get(first, "traitors"));
+    for (size_t i = 0; i < sizeof of_run / sizeof *of_run; i++)
+        json_object_set(v, of_run[i], get(run, of_run[i]));
+    for (size_t i = 0; i < sizeof rates / sizeof *rates; i++) {
+        const json_t *rate = get(triage, rates[i][1]);
+        json_object_set_new(v, rates[i][0], json_pack("[OO]", get(rate, "hits"), get(rate, "of")));
+    }
+    json_object_set(v, "live_why", get(get(triage, "live"), "why"));
+    json_object_set(v, "minimal", get(triage, "minimal"));
+    tc_json_set(v, "stored", json_boolean(get(triage, "stored")));
+    tc_json_set(v, "shrunk", tc_json_count(json_array_size(get(run, "kept"))));
+    tc_json_set(v, "dir",
+                hunt->campaign->is_merge || !*dir ? tc_json_text(dir) : json_sprintf("found/%s", basename(dir)));
+    if (tc_json_true(hunt->spec, "by_schedules"))
+        json_object_set(v, "attack_command", get(get(triage, "command") ? triage : examined, "command"));
+    if (tc_draws_has_schedules(hunt->spec))
+        add_schedule(first, triage, v);
+}
+
 static json_t *describe_violation(const struct tc_hunt *hunt, const char *id, const json_t *record)
 {
+    const json_t *examined = get(hunt->examined, id), *first = get(examined ? examined : record, "first");
     const uint64_t run = (uint64_t)tc_json_integer(record, "first_run");
-    json_t *v = tc_findings_describe(hunt, id), *by = json_object();
-    struct tc_buf attribution = {0};
+    json_t *v =
+        json_pack("{s:{s:O, s:O, s:O}, s:O, s:O*, s:s, s:o, s:b, s:i, s:[]}", "all", "runs", get(record, "runs"),
+                  "first_run", get(record, "first_run"), "first_seconds", get(record, "first_seconds"), "strategies",
+                  get(record, "strategies"), "without_attack", get(get(first, "finding"), "without_attack"), "strategy",
+                  tc_draws_get_strategy(hunt->spec, run), "seed",
+                  json_sprintf("0x%012" PRIx64, tc_draws_get_seed(hunt->spec, run)), "known", tc_known_has(id), "cause",
+                  TC_HUNT_UNKNOWN, "traitors");
+    json_object_update_missing(v, get(get(examined, "triage") ? get(examined, "triage") : first, "finding"));
+    add_examination(hunt, examined, first, v);
     tc_mixes mixes = TC_MIX_BIT((uint64_t)tc_json_integer(v, "mix") % TC_MIX_COUNT); /* it is fewer after shrinking */
     for (unsigned mix = 0; mix < TC_MIX_COUNT; mix++)
         if (get(get(record, "mixes"), tc_mix_name(mix, (char[TC_MIX_NAME_SIZE]){0})))
             mixes |= TC_MIX_BIT(mix);
-    for (size_t i = 0; i < tc_draws_count_strategies(hunt->spec); i++) {
-        const char *strategy = tc_draws_get_strategy(hunt->spec, i);
-        tc_json_set(by, strategy, describe_first(get(get(record, "strategies"), strategy)));
-    }
     json_object_del(v, "mix");
     tc_json_set(v, "preceded_by", tc_found_write_mixes(mixes));
-    if (tc_known_has(id))
-        tc_json_set(v, "known", json_true());
-    tc_json_set(v, "strategy", tc_json_text(tc_draws_get_strategy(hunt->spec, run)));
-    tc_json_set(v, "seed", json_sprintf("0x%012" PRIx64, tc_draws_get_seed(hunt->spec, run)));
-    tc_json_set(v, "all", describe_first(record));
-    tc_json_set(v, "strategies", by);
-    tc_violation_add_attribution(v, &attribution);
+    struct tc_buf attribution = {0};
+    tc_violation_add_cause(v, &attribution);
     tc_json_set(v, "attribution", tc_json_take_text(&attribution));
     return v;
 }
 
-/* It has the keys of a run's finding. */
-static json_t *describe_waived(const json_t *record)
-{
-    const json_t *finding = get(record, "first");
-    const char *rule = tc_json_string(finding, "rule");
-    const bool has_rule = tc_json_true(finding, "has_rule");
-    return json_pack("{s:O*, s:O*, s:O*, s:s, s:s, s:O*, s:O*}", "id", get(finding, "id"), "oracle",
-                     get(finding, "oracle"), "property", get(finding, "property"), "rule", has_rule ? rule : "",
-                     "cause", has_rule ? "" : rule, "text", get(finding, "text"), "first_run",
-                     get(record, "first_run"));
-}
-
 static void add_findings(const struct tc_hunt *hunt, json_t *result)
 {
-    const char *id;
-    json_t *record, *violations = json_array();
-    json_auto_t *waived = json_array();
-    json_object_foreach(get(hunt->tally, "findings"), id, record)
-        json_array_append_new(violations, describe_violation(hunt, id, record));
-    json_object_foreach(get(hunt->tally, "waived"), id, record) if (json_array_size(waived) < TC_DRAWS_FINDINGS_MAX)
-        json_array_append_new(waived, describe_waived(record));
-    tc_json_set(result, "violations", sort_list(violations, is_found_earlier));
-    if (json_array_size(waived) > 0)
-        json_object_set(result, "waived", sort_list(waived, has_lower_id));
-    tc_json_set(result, "oracles", sort_list(list_named(hunt, "oracles"), has_lower_name));
+    json_auto_t *records = sort_list(sort_list(list_named(hunt, "findings"), "name", 1), "first_run", 1);
+    json_auto_t *excused = sort_list(list_named(hunt, "waived"), "name", 1);
+    json_t *violations = json_array(), *waived = json_array(), *record;
+    size_t i;
+    json_array_foreach(records, i, record)
+        json_array_append_new(violations, describe_violation(hunt, tc_json_string(record, "name"), record));
+    for (i = 0; i < json_array_size(excused) && i < TC_DRAWS_FINDINGS_MAX; i++)
+        json_array_append(waived, get(json_array_get(excused, i), "first"));
+    tc_json_set(result, "violations", violations);
+    tc_json_set(result, "waived", waived);
+    tc_json_set(result, "oracles", sort_list(list_named(hunt, "oracles"), "name", 1));
     tc_json_set(result, "violations_lost", json_integer(tc_json_integer(hunt->tally, "lost")));
 }
 
@@ -189,35 +187,13 @@ static void add_strategies(const struct tc_hunt *hunt, json_t *result)
 /* Several runs may have measured one action. */
 static json_t *list_slowest(const struct tc_hunt *hunt)
 {
-    json_t *rows = sort_list(get(hunt->result, "slowest"), is_slower), *slowest = json_array();
+    json_t *rows = sort_list(sort_list(get(hunt->result, "slowest"), "times", -1), "round", 1), *slowest = json_array();
     for (size_t i = 0; i < json_array_size(rows) && json_array_size(slowest) < SLOWEST_MAX; i++) {
         json_t *row = json_array_get(rows, i), *same = tc_json_find(slowest, "action", tc_json_string(row, "action"));
         if (!json_equal(get(same, "round"), get(row, "round")))
             json_array_append(slowest, row);
     }
     return slowest;
-}
-
-/* The totals after some of the steps, evenly chosen, and at the end. */
-static json_t *list_points(const struct tc_hunt *hunt, const json_t *result)
-{
-    const json_t *violations = get(result, "violations");
-    const size_t count = json_array_size(sort_list(hunt->steps, is_sooner)), stride = count / POINTS_MAX + 1;
-    json_t *points = json_array();
-    json_auto_t *sum = json_pack("{s:i, s:i}", "runs", 0, "states", 0);
-    for (size_t i = 0; count > 0 && i <= count; i++) {
-        const json_t *step = json_array_get(hunt->steps, i);
-        const double seconds = tc_json_number(step ? step : result, "seconds");
-        int findings = 0;
-        tc_sums_add(sum, step, 0);
-        for (size_t k = 0; k < json_array_size(violations); k++)
-            findings += tc_json_number(get(json_array_get(violations, k), "all"), "first_seconds") <= seconds || !step;
-        if (i % stride == 0 || !step)
-            json_array_append_new(points,
-                                  json_pack("{s:f, s:O, s:O, s:i}", "seconds", seconds, "runs", get(sum, "runs"),
-                                            "states", get(sum, "states"), "findings", findings));
-    }
-    return points;
 }
 
 /* What was not counted is null. */
@@ -238,7 +214,6 @@ static void add_reach(const struct tc_hunt *hunt, json_t *result)
     tc_json_set(result, "corpus_size", tc_json_count(tc_corpus_size(hunt->corpus)));
     tc_json_set(result, "types", list_named(hunt, "types"));
     tc_json_set(result, "rules", list_named(hunt, "rules"));
-    tc_json_set(result, "over_time", list_points(hunt, result));
 }
 
 /* ---- the verdict ---- */
@@ -281,9 +256,6 @@ static void add_course(const struct tc_hunt *hunt, json_t *result)
     if (campaign->is_partial)
         tc_buf_format(&command, " --shard %u/%u", campaign->shard, campaign->shards);
     tc_json_set(result, "command", tc_json_take_text(&command));
-    tc_json_set(result, "runs_asked", json_integer(tc_json_integer(hunt->spec, "runs")));
-    tc_json_set(result, "budget_ns", json_integer(tc_json_integer(hunt->spec, "budget_ns")));
-    tc_json_set(result, "decisions_max", json_integer(tc_json_integer(hunt->spec, "decisions_max")));
     tc_json_set(result, "shard", json_integer(campaign->shard));
     tc_json_set(result, "shards", json_integer(campaign->shards));
     tc_json_set(result, "shards_merged", json_integer(campaign->is_merge ? campaign->shards : 0));

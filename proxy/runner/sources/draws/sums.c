@@ -72,7 +72,6 @@ void tc_sums_add_finding(json_t *tally, const char *strategy, const json_t *orig
     char mix[TC_MIX_NAME_SIZE];
     json_t *first = json_copy((json_t *)origin), *record = make_occurrence(run, first);
     json_object_set(first, "finding", finding);
-    tc_json_set(record, "honest", json_integer(json_array_size(json_object_get(origin, "traitors")) == 0));
     tc_json_set(record, "provoked", json_integer(!tc_json_true(finding, "without_attack")));
     tc_sums_add_occurrence(record, "strategies", strategy, run, NULL);
     tc_json_set(record, "mixes", json_pack("{s:i}", tc_mix_name((unsigned)tc_json_integer(finding, "mix"), mix), 1));

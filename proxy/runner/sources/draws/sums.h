@@ -3,13 +3,12 @@
  *
  *   sums          by strategy: the counts of `total` in the result
  *   types, rules  by name: the runs that reached each
- *   lives, honest_runs, lost   `honest_runs` had faults but no traitor; `lost` had findings without room in a list
+ *   lives, lost   `lost` runs had findings without room in a list
  *   oracles       by name, an *occurrence*: {runs, first_run, first_seconds}, and in `first` something of that run
  *   doubts        likewise for "failure", the runs without a verdict, and "unconfirmed"; `first` is a text
  *   waived        likewise by identity; `first` is the finding
  *   findings      likewise, and `first` is {finding, attack, traitors, run, effective}. It also has the occurrences by
- *                 `strategies`, its runs by the `mixes` of faults before it, and those that were `honest`, and
- *                 `provoked` by their attack */
+ *                 `strategies`, its runs by the `mixes` of faults before it, and those `provoked` by their attack */
 #ifndef TC_DRAWS_SUMS_H
 #define TC_DRAWS_SUMS_H
 
