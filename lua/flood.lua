@@ -3,7 +3,7 @@
 -- growth.
 
 local traitor = schedule.use "lies_traitor"
-local try, get = traitor.try, traitor.get
+local try, get = traitor.try, require "experiment.messages".get
 
 local CHECK = "flooding" -- tells the oracle `growth` when the flood began
 local PAUSE = 0.05 -- seconds between two batches

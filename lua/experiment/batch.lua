@@ -45,7 +45,7 @@ local shape, states, steps = require "probes.lib.shape", require "experiment.sta
 ---@field offered_count integer cells with a disturbance
 ---@field has_disturbed? boolean one of the tried cells had a disturbance
 ---@field is_spent? boolean
-local Batch = {}
+local Batch = { find_obstacle = states.find_obstacle }
 Batch.__index = Batch
 
 ---@class experiment.Coverage `experiments` in result.json
@@ -66,15 +66,6 @@ local ABSENCE_SLOTS = 8 -- for which the traitor may be no member, since the mem
 local SECONDS_MAX = 3000 -- after which no experiment begins, since c:prolong adds at most an hour
 local ALONE, GIVEN, LIED = 0, 1, 2 -- the weights of a batch for the premise of its walk
 local FILLER = cells.make_survey(assert(states.find "lost"))
-
----@param c turncoat.Context
----@return string? why no experiment can be made on this protocol
-function Batch.find_obstacle(c)
-  if not (shape.has_kind(c, "propose") and shape.has_kind(c, "vote")) then
-    return "it needs proposals and votes in `says`"
-  end
-  return #c.groups > 1 and "the replicas form several groups" or nil
-end
 
 ---@param cell experiment.Cell
 ---@return boolean?

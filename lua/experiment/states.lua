@@ -388,6 +388,15 @@ states.list = {
   { name = "border", text = "a replica misses the end of an epoch", begin = begin_border, is_rare = true },
 }
 
+---@param c turncoat.Context
+---@return string? why no state can be staged on this protocol
+function states.find_obstacle(c)
+  if not (shape.has_kind(c, "propose") and shape.has_kind(c, "vote")) then
+    return "it needs proposals and votes in `says`"
+  end
+  return #c.groups > 1 and "the replicas form several groups" or nil
+end
+
 ---Makes a state of plans of one's own.
 ---@param c turncoat.Context
 ---@param slot experiment.Slot

@@ -1,12 +1,45 @@
 -- Performs one part of a schedule: begins and ends its faults at their events, and passes messages to them.
 
-local form, reset_state = schedule.use "form", schedule.use "fault_state"
-local matching = schedule.use "matching"
+local lists = require "lists"
+local form, matching, new_random = schedule.use "form", schedule.use "matching", schedule.use "random"
+
 local course = {}
 
 local RECOVERED = 2 -- decisions that follow the last fault
 -- A fault of a brief schedule ends after n decisions without a message for it, but within these bounds.
 local IDLE_MIN, IDLE_MAX = 4, 8
+
+---@class FaultState how far the fault has come
+---@field number integer its place in its part of the schedule
+---@field kind table its entry in faults.lua, lies.lua or incidents.lua
+---@field stage "waiting"|"due"|"active"|"over"
+---@field random Random seeded by the fault's `seed`
+---@field sees_copies boolean replicas flood their messages, so the fault also meets relayed copies
+---@field fits function? whether a message is one of its own; set it to nil after a change of the fault's keys
+---@field handler function? gives the action for a message
+---@field stop fun(c: table) ends the fault
+---@field announce fun(c: table, subject: integer?) makes the event "scene" happen
+---@field is_alone boolean its part has no other fault, apart from the setup
+---@field has_acted boolean? it had an effect
+---@field refusal string? why a lie of a written schedule could not be made
+---@field due number? the time at which it begins or ends, in seconds
+---@field left integer? how many messages it may still affect
+---@field begun integer? the decisions before it began
+---@field busy integer? the decisions before it last affected a message
+---@field points integer? the crash points so far that fit its event
+---@field first_slot integer? the first sequence number that it met
+---@field is_spent boolean? its `slots` have passed
+---@field node table<integer, true>? this and the next three: the fault's keys as sets, with the leaders of its
+---  beginning
+---@field from table<integer, true>?
+---@field to table<integer, true>?
+---@field except table<integer, true>?
+
+---A fault's own keys are its line in a schedule. So `state` and `memory` are reached through its metatable, and are
+---neither printed nor copied with it.
+---@class Fault
+---@field state FaultState
+---@field memory table what the fault's kind keeps between calls, such as messages to send again
 
 ---@class PartRun one part of a schedule while it is performed
 ---@field faults Fault[]
@@ -17,7 +50,6 @@ local IDLE_MIN, IDLE_MAX = 4, 8
 ---@field sequence integer? of the latest decision
 ---@field batch_ends number the time until which further units of a DAG count as the same decision
 ---@field subject integer? of the latest scene
----@field survey table?
 ---@field is_brief boolean?
 ---@field is_written boolean a file lists its faults, and no hunt draws them
 ---@field is_dag boolean
@@ -48,10 +80,7 @@ end
 local function awaits_point(f) return f.state.stage == "waiting" and form.is_crash_point(f.at) end
 
 local function update_watches(c, run)
-  local is_needed = false
-  for _, f in ipairs(run.faults) do
-    is_needed = is_needed or awaits_point(f)
-  end
+  local is_needed = lists.any(run.faults, awaits_point)
   for _, id in ipairs(is_needed ~= run.is_watching and c.replicas or {}) do
     c:watch_writes(id, is_needed)
   end
@@ -88,10 +117,8 @@ local function make_handler(c, run, f)
 end
 
 local function release_copies(c, run)
-  for _, f in ipairs(run.faults) do
-    if f.by_signer and f.state.stage == "active" then return end
-  end
-  c:release("relayed copies")
+  local is_held = lists.any(run.faults, function(f) return f.by_signer and f.state.stage == "active" end)
+  if not is_held then c:release("relayed copies") end
 end
 
 -- ---- the course of a fault: waiting for its event, due, active, over ----
@@ -117,12 +144,20 @@ local function prolong(c, run)
   return ends > c.now
 end
 
+local function act_on_nodes(c, f, act)
+  for id in pairs(act and f.state.node or {}) do
+    act(c, id, f)
+    f.state.has_acted = true
+  end
+end
+
 local trigger
 
 local function end_fault(c, run, f)
   if f.state.stage ~= "active" then return end
   f.state.stage, f.state.due = "over", nil
   if f.state.kind.finish then f.state.kind.finish(c, f) end
+  act_on_nodes(c, f, f.state.kind.mend)
   -- the current message may still be put on hold
   if f.by_signer then c:after(0, function(c) release_copies(c, run) end) end
   if f.state.has_acted then run.recovered = run.decisions + RECOVERED end
@@ -143,6 +178,7 @@ local function begin_fault(c, run, f)
     f.state[key] = f[key] and matching.make_set(c, run, f[key])
   end
   if f.state.kind.begin then f.state.kind.begin(c, f) end
+  act_on_nodes(c, f, f.state.kind.strike)
   if lasts then c:after(lasts, f.state.stop) end
   run.recovered = run.decisions + RECOVERED
   prolong(c, run)
@@ -183,12 +219,7 @@ local function count_decisions(c, run)
 end
 
 -- A flood lasts until the oracle growth has seen enough of it.
-local function is_flooded(run)
-  for _, f in ipairs(run.faults) do
-    if f.state.kind.oracle == "growth" and f.state.stage == "active" and f.state.has_acted then return true end
-  end
-  return false
-end
+local function is_flood(f) return f.state.kind.oracle == "growth" and f.state.stage == "active" and f.state.has_acted end
 
 ---@param c table
 ---@param run PartRun
@@ -205,7 +236,6 @@ function course.handle_message(c, run, m)
       if f.state.is_spent or f.state.left == 0 then end_fault(c, run, f) end
     end
   end
-  if run.survey and not verdict then schedule.use "survey".see(c, run.survey, m) end
   return verdict
 end
 
@@ -234,47 +264,41 @@ function course.handle_decision(c, run, e)
   for _, f in ipairs(run.faults) do
     if f.state.stage == "active" and f.state.kind.decide then f.state.kind.decide(c, f) end
   end
-  if not count_decisions(c, run) and not (run.is_brief and is_flooded(run)) then c:finish() end
-end
-
-local function is_alone(faults, f)
-  for _, other in ipairs(faults) do
-    if other ~= f and not form.find_kind(other[1]).is_setup then return false end
-  end
-  return true
+  if not count_decisions(c, run) and not (run.is_brief and lists.any(run.faults, is_flood)) then c:finish() end
 end
 
 ---@param c table
 ---@param declared table the schedule
 ---@param faults Fault[] one of its parts
----@param survey table?
+---@param is_survey boolean
 ---@return PartRun
-function course.begin(c, declared, faults, survey)
+function course.begin(c, declared, faults, is_survey)
   local run = {
     faults = faults,
     n = c.n,
     decisions = 0,
     recovered = 0,
     least = declared.decisions or 0,
-    is_brief = declared.brief and not survey,
+    is_brief = declared.brief and not is_survey,
     is_dag = c.judged.dag ~= nil,
     is_written = not declared.draw,
     matchers = {},
     batch_ends = 0,
     is_watching = false,
-    survey = survey,
     is_flooding = c.gossips and not c.tracks_peers,
   }
   local function announce(c, subject)
     run.subject = subject
     trigger(c, run, function(event) return event == "scene" end)
   end
+  local others = lists.filter(faults, function(f) return not form.find_kind(f[1]).is_setup end)
   for i, f in ipairs(faults) do
-    reset_state(f, i, form.find_kind(f[1]), run.is_flooding)
+    local state = { number = i, kind = form.find_kind(f[1]), stage = "waiting", random = new_random(f.seed or 0) }
+    setmetatable(f, { __index = { state = state, memory = {} } })
     if run.is_written then schedule.use "fit".watch(f) end
-    f.state.handler = make_handler(c, run, f)
-    f.state.stop = function(c) end_fault(c, run, f) end
-    f.state.announce, f.state.is_alone = announce, is_alone(faults, f)
+    state.handler = make_handler(c, run, f)
+    state.stop = function(c) end_fault(c, run, f) end
+    state.announce, state.is_alone, state.sees_copies = announce, #others == 1, run.is_flooding
     for _, event in ipairs(form.list_message_events(f)) do
       run.matchers[event], run.has_message_events = matching.compile_event(c, run, event), true
     end

@@ -1,5 +1,7 @@
 -- A draft: the faults of one run while a strategy draws them.
 
+local lists = require "lists"
+
 local FAULTS_MAX = 8
 
 local kinds = {}
@@ -62,7 +64,6 @@ end
 ---@field r Random
 ---@field cast Cast
 ---@field faults table[]
----@field surveyed SentType[] all that the hunt's surveys saw
 ---@field has_clients boolean? the first survey saw their messages
 ---@field life Life in which the run takes place
 ---@field able table<string, boolean> the kinds of fault that the cluster can have
@@ -112,10 +113,8 @@ end
 ---@param f table
 ---@return table f
 function Draft:draw_timing(f)
-  local r, cast, kind, other, has_restart = self.r, self.cast, kinds[f[1]], self.r:pick(self.faults), false
-  for _, earlier in ipairs(self.faults) do
-    has_restart = has_restart or kinds[earlier[1]].restarts
-  end
+  local r, cast, kind, other = self.r, self.cast, kinds[f[1]], self.r:pick(self.faults)
+  local has_restart = lists.any(self.faults, function(earlier) return kinds[earlier[1]].restarts end)
   local function weigh(event, weight) return other and cast.has[event] and weight or 0 end
   local when = r:weighted {
     decision = 6,
@@ -153,8 +152,8 @@ end
 ---@param given? table in place of what the kind would draw; times that it lacks are drawn
 ---@return table? fault
 function Draft:add(name, given)
-  local f = self.able[name] and #self.faults < FAULTS_MAX and (given or kinds[name].draw(self.c, self.r, self.cast))
-  if not f then return nil end
+  if not self.able[name] or #self.faults >= FAULTS_MAX then return nil end
+  local f = given or kinds[name].draw and kinds[name].draw(self.c, self.r, self.cast) or {}
   local own = { at = f.at, wait = f.wait, lasts = f.lasts, ends = f.ends }
   f[1], f.by, f.seed = name, f.by or kinds[name].lies and self.cast.traitor or nil, self.r:int(1, 999)
   self:draw_timing(f)

@@ -4,14 +4,18 @@
 -- swarm then draws it.
 --
 --   draw(c, r, cast)            Returns the keys of a new fault. `r` is from random.lua, and `cast` from draft.lua.
+--                               Without it, the fault has none.
 --   begin(c, f), finish(c, f)   Begin and end the fault `f`. They set f.state.has_acted if the fault had an effect.
+--   strike(c, id, f)            In their place: begins the fault for each replica of the required key `node`.
+--   mend(c, id, f)              Ends it likewise.
 --   message(c, f, m)            Returns the action for a message that the fault matches, or true if it has acted and
 --                               lets it pass.
 --   see(c, f, m)                Receives every message until the fault is over.
 --   decide(c, f)                Is called for each decision while the fault is active.
 --   patience(c)                 The default of `lasts`, for a fault that ends itself by f.state.stop.
 --   find_mistake(f)             Returns what is wrong with the kind's own keys, if anything is.
---   can(c)                      Returns true, or nil and the reason why the cluster cannot have this fault.
+--   can(c)                      Returns true, or nil and the reason why the cluster cannot have this fault. By
+--                               default, the cluster must allow its `actions`.
 --   needs, keys                 The required keys with their types, and the optional keys.
 --   weight                      How often the kind is drawn.
 --   lies                        The fault needs a traitor, `by`.
@@ -25,7 +29,7 @@
 --   restarts                    Its end counts as the event "restart".
 --
 -- All keys of a fault are printed, and the printed line must be enough to repeat the fault. What changes during a run
--- is in f.state and f.memory (fault_state.lua).
+-- is in f.state and f.memory (course.lua).
 
 local lists = require "lists"
 
@@ -60,17 +64,6 @@ end
 local function has_messages(c)
   if #c.types > 0 then return true end
   return nil, "its messages are not decoded"
-end
-
-local function can(...)
-  local actions = { ... }
-  return function(c)
-    for _, action in ipairs(actions) do
-      local is_possible, why = c:can(action)
-      if not is_possible then return nil, why end
-    end
-    return true
-  end
 end
 
 -- ---- messages ----
@@ -164,46 +157,30 @@ faults.cut = {
 
 -- ---- processes and machines ----
 
-local function on_nodes(action, ...)
-  local keys = { ... }
-  return function(c, f)
-    for id in pairs(f.state.node) do
-      c[action](c, id, f[keys[1]], f[keys[2]])
-    end
-    f.state.has_acted = true
-  end
-end
-
 local function draw_node(_, r, cast) return { node = cast.target(r) } end
 
 local restarted = {} -- by replica: when a fault started it again, unless one has ended it since
 
 -- Two faults may end at once. The second restart would kill a process before turncoat knows of its start.
-local function restart_nodes(c, f)
-  for id in pairs(f.state.node) do
-    if restarted[id] ~= c.now then c:restart(id) end
-    restarted[id] = c.now
-  end
+local function restart(c, id)
+  if restarted[id] ~= c.now then c:restart(id) end
+  restarted[id] = c.now
 end
 
 local function define_restart(action, weight)
   return {
     weight = weight,
-    needs = { node = "nodes" },
     actions = { action, "restart" },
-    can = can(action, "restart"),
     restarts = true,
     draw = function(c, r, cast)
       if r:chance(0.08) then return { node = r:chance(0.5) and c.replicas or list_replicas(c, r) } end
       return draw_node(c, r, cast)
     end,
-    begin = function(c, f)
-      for id in pairs(f.state.node) do
-        restarted[id] = nil
-      end
-      on_nodes(action)(c, f)
+    strike = function(c, id)
+      restarted[id] = nil
+      c[action](c, id)
     end,
-    finish = restart_nodes,
+    mend = restart,
   }
 end
 
@@ -212,12 +189,10 @@ faults.stop = define_restart("stop", 0.3)
 
 faults.down = {
   weight = 3,
-  needs = { node = "nodes" },
   actions = { "kill" },
-  can = can "kill",
   lasting = true,
   draw = function(_, r, cast) return { node = r:chance(0.6) and "leader" or cast.target(r) } end,
-  begin = on_nodes "kill",
+  strike = function(c, id) c:kill(id) end,
 }
 
 faults.split_locks = {
@@ -226,7 +201,6 @@ faults.split_locks = {
   is_planned = true,
   is_final = true,
   can = function(c) return schedule.use "locks".can(c) end,
-  draw = function() return {} end,
   begin = function(c, f)
     f.memory.split = schedule.use "locks".begin(c)
     f.state.due = f.memory.split.due
@@ -245,43 +219,35 @@ faults.cluster = schedule.use "setups".kind
 
 faults.pause = {
   weight = 1.5,
-  needs = { node = "nodes" },
   actions = { "pause" },
-  can = can "pause",
   draw = draw_node,
-  begin = on_nodes "pause",
-  finish = on_nodes "resume",
+  strike = function(c, id) c:pause(id) end,
+  mend = function(c, id) c:resume(id) end,
 }
 
 faults.skew = {
   weight = 0.3,
-  needs = { node = "nodes", seconds = "number" },
+  needs = { seconds = "number" },
   keys = { "rate" },
   actions = { "skew" },
-  can = can "skew",
-  draw = function(_, r, cast)
-    local node = cast.target(r)
-    return { node = node, seconds = r:pick { 0, -5 }, rate = r:pick { 0.3, 3 } }
-  end,
-  begin = on_nodes("skew", "seconds", "rate"),
-  finish = on_nodes "repair",
+  draw = function(_, r, cast) return { node = cast.target(r), seconds = r:pick { 0, -5 }, rate = r:pick { 0.3, 3 } } end,
+  strike = function(c, id, f) c:skew(id, f.seconds, f.rate) end,
+  mend = function(c, id) c:repair(id) end,
 }
 
 faults.slow_sync = {
   weight = 0.3,
-  needs = { node = "nodes", seconds = "number" },
+  needs = { seconds = "number" },
   actions = { "slow_sync" },
-  can = can "slow_sync",
   draw = function(_, r, cast) return { node = cast.target(r), seconds = cast.time(r, { 0.05, 0.3, 1.2 }) } end,
-  begin = on_nodes("slow_sync", "seconds"),
-  finish = on_nodes "repair",
+  strike = function(c, id, f) c:slow_sync(id, f.seconds) end,
+  mend = faults.skew.mend,
 }
 
 faults.twin = {
   lies = true,
   needs = { sees = "nodes" },
   actions = { "twin" },
-  can = can "twin",
   is_final = true,
   draw = function(c, r, cast) return { sees = list_replicas(c, r, cast.traitor) } end,
   begin = function(c, f)
@@ -294,7 +260,6 @@ faults.twin = {
 
 faults.burst = {
   clients = true,
-  draw = function() return {} end,
   message = faults.hold.message,
   finish = faults.hold.finish,
 }
@@ -303,10 +268,7 @@ faults.throttle = {
   clients = true,
   is_planned = true,
   needs = { seconds = "number", lasts = "number" },
-  draw = function(_, r, cast)
-    local seconds = cast.time(r, { 0.3, 0.7, 1.2 })
-    return { seconds = seconds, at = 0, lasts = cast.time(r, { 4 }) }
-  end,
+  draw = function(_, r, cast) return { seconds = cast.time(r, { 0.3, 0.7, 1.2 }), at = 0, lasts = cast.time(r, { 4 }) } end,
   message = function(c, f, m)
     local link = m.from .. " " .. m.to
     local due = math.min(math.max(f.memory[link] or 0, c.now), f.state.due)
@@ -324,7 +286,6 @@ faults.lone_request = {
   keys = { "forwards" },
   can = faults.scene.can,
   patience = lone.patience,
-  draw = function() return {} end,
   begin = function(c, f)
     f.memory.lone = lone.begin(c, f.forwards, function(_, s)
       c:note(s.outcome)

@@ -8,15 +8,43 @@
 --
 -- Fields that no survey saw, or only a survey with a finding, are left to random changes.
 
-local changes = require "experiment.changes"
-local fields, surveys, roles = schedule.use "fields", schedule.use "survey", schedule.use "roles"
+local changes, lists = require "experiment.changes", require "lists"
+local fields, roles = schedule.use "fields", schedule.use "roles"
 
 local field_scan = {}
 
 local AT_ONCE = 18 -- changes in a run
 local LASTING = 8 -- decisions
 local COUNT_MAX = 24 -- messages of one change: a receiver may dial again at once for each
-local SORTS = surveys.SORTS
+local SLOTS_MAX = 4 -- that the last setting disturbs
+local SORTS = { "list", "message", "number", "bytes", "boolean", "last" }
+
+-- The votes of the last phase are lost, so the view changes while replicas hold a certificate. Where views restart with
+-- each sequence number, this is repeated until each replica has led a later one.
+local function lose_commits(c, cast)
+  local faults = {}
+  for at = 0, not (cast.has.view_change and cast.phases[1]) and -1 or c.rounds and math.min(c.n, SLOTS_MAX) - 1 or 0 do
+    faults[#faults + 1] = {
+      "drop",
+      kind = "vote",
+      phase = cast.phases[#cast.phases],
+      at = { kind = "propose", decisions = at },
+      lasts = 3 * c.view_timeout,
+      ends = { kind = "view_change" },
+    }
+  end
+  return faults
+end
+
+-- The settings bring recoveries about. Each returns its faults, and the decisions within which its messages are sent.
+-- proxy/runner/sources/draws/ has their number.
+---@type (fun(c: table, cast: Cast): table[], integer)[]
+field_scan.SETTINGS = {
+  function(c) return { { "drop", from = "leader", lasts = 2.5 * c.view_timeout, ends = 2 } }, 4 end,
+  function(c) return { { "drop", to = c.n - 1, lasts = 1.5 * c.view_timeout, ends = 6 } }, 8 end,
+  function(c) return { { "kill", node = c.n - 1, lasts = 2 * c.view_timeout, ends = 4 } }, 6 end,
+  function(c, cast) return lose_commits(c, cast), c.rounds and SLOTS_MAX + 1 or 3 end,
+}
 
 -- A coarse change is refused or does harm at once. One that is nearly true passes the first checks, and may do harm
 -- only at the right moment, so it lasts. A round names a row of experiment/changes.lua for each sort of field.
@@ -38,37 +66,25 @@ for turn = 1, 3 do
 end
 -- A recovery has few messages with many fields. So these are first changed in bulk: a receiver gets many false copies
 -- in place of one message. That tests them all unless it heeds only the first copy, or closes the connection.
-local IN_BULK = { { number = "+1", bytes = "wrong", list = "shortened", last = "+1", is_bulk = true } }
-for _, at in ipairs { 1, 3, 5 } do
-  IN_BULK[#IN_BULK + 1] = { is_bulk = true }
-  for _, sort in ipairs(SORTS) do
-    IN_BULK[#IN_BULK][sort] = ROUNDS[at][sort]
-  end
-end
--- The parts of the field scan take turns. When one is complete, the others get its runs.
-local PARTS = {
-  { rounds = ROUNDS },
-  { rounds = RELATED },
-  { rounds = IN_BULK, needs_setting = true },
-  { rounds = ROUNDS, needs_setting = true, follows = 3 },
-}
+local IN_BULK =
+  { { number = "+1", bytes = "wrong", list = "shortened", last = "+1" }, ROUNDS[1], ROUNDS[3], { number = "-1" } }
 -- Of PERIOD runs, these SHARE belong to the field scan. None meets the attacks on the first slot
 -- (proxy/runner/sources/draws/attack.c).
 local PERIOD, SHARE, TURNS = 8, 3, { [0] = 0, [2] = 1, [4] = 2 }
 
 ---Puts a change into the first run of its traitor and setting that has room on a link. A link carries one change of a
 ---type, or only one that lasts, or any number in bulk. Returns the run's number.
-local function place(runs, first, lie, round)
-  local entry, is_lasting = lie.entry, round.is_lasting
+local function place(runs, first, lie, is_lasting, is_bulk)
+  local entry = lie.entry
   for at = first, #runs + 1 do
     local run = runs[at]
-      or { by = entry.by, setting = entry.setting, is_lasting = is_lasting, is_bulk = round.is_bulk, taken = {} }
+      or { by = entry.by, setting = entry.setting, is_lasting = is_lasting, is_bulk = is_bulk, taken = {} }
     runs[at] = run
     local is_alike = run.by == entry.by and run.setting == entry.setting and run.is_lasting == is_lasting
     for turn = 1, is_alike and #run < AT_ONCE and #entry.to or 0 do
       lie.to = entry.to[(#run + turn) % #entry.to + 1]
       local link = is_lasting and not entry.setting and lie.to or lie.to .. " " .. entry.type
-      if not run.taken[link] or round.is_bulk then
+      if not run.taken[link] or is_bulk then
         lie.is_extra = run.taken[link]
         run.taken[link], run[#run + 1] = true, lie
         return at
@@ -79,17 +95,11 @@ end
 
 local function select_paths(round, paths)
   if not round.needs_namesake then return paths end
-  local counts, selected = {}, {}
-  for _, path in ipairs(paths) do
-    counts[fields.get_name(path)] = (counts[fields.get_name(path)] or 0) + 1
-  end
-  for _, path in ipairs(paths) do
-    if counts[fields.get_name(path)] > 1 then table.insert(selected, path) end
-  end
-  return selected
+  local _, by_name = lists.group(paths, fields.get_name)
+  return lists.filter(paths, function(path) return by_name[fields.get_name(path)][2] end)
 end
 
-local function plan_part(rounds, entries)
+local function plan_part(rounds, entries, is_bulk)
   local runs = {}
   for _, round in ipairs(rounds) do
     -- The last runs of the round before may have room, but one run must not repeat a lie.
@@ -99,7 +109,7 @@ local function plan_part(rounds, entries)
         for _, path in ipairs(select_paths(round, entry[sort] or {})) do
           local change = changes.by_name[round[sort]].hows[sort == "last" and "number" or sort]
           local lie = { entry = entry, field = path, change = change, is_alone = round.is_alone }
-          last[entry] = place(runs, last[entry] or first, lie, round)
+          last[entry] = place(runs, last[entry] or first, lie, round.is_lasting, is_bulk)
         end
       end
     end
@@ -107,36 +117,23 @@ local function plan_part(rounds, entries)
   return runs
 end
 
-local function count_paths(entry)
-  local count = 0
-  for _, sort in ipairs(SORTS) do
-    count = count + #(entry[sort] or {})
-  end
-  return count
-end
-
----The types that need a setting, each with the one in which it had most fields; or those that need none.
-local function select_types(sent, needs_setting)
-  local entries, places = {}, {}
-  for setting = needs_setting and 1 or 0, needs_setting and #surveys.SETTINGS or 0 do
-    for _, entry in ipairs(sent) do
-      local at = (entry.setting or 0) == setting and (places[entry.type] or #entries + 1)
-      if at and (not entries[at] or count_paths(entry) > count_paths(entries[at])) then
-        places[entry.type], entries[at] = at, entry
-      end
-    end
-  end
-  return entries
+---@param entry SentType
+---@return string[] paths of all sorts
+function field_scan.list_paths(entry)
+  return lists.join(lists.map(SORTS, function(sort) return entry[sort] end))
 end
 
 local planned -- all runs of the field scan, in their order; a life has only one list of types
 
+---The parts take turns. When one is complete, the others get its runs. A type of the recoveries is changed in the
+---setting in which it had most fields.
 local function plan_runs(sent)
-  local parts, runs = {}, {}
-  for at, part in ipairs(PARTS) do
-    local own, earlier = plan_part(part.rounds, select_types(sent, part.needs_setting)), parts[part.follows] or {}
-    parts[part.follows or at] = table.move(own, 1, #own, #earlier + 1, earlier)
-  end
+  local usual = lists.filter(sent, function(entry) return not entry.setting end)
+  local rare = lists.map(lists.group(lists.filter(sent, "setting"), "type"), function(entries)
+    return lists.best(entries, function(entry) return #field_scan.list_paths(entry) end)
+  end)
+  local parts, runs = { plan_part(ROUNDS, usual), plan_part(RELATED, usual) }, {}
+  parts[3] = lists.join { plan_part(IN_BULK, rare, true), plan_part(ROUNDS, rare) }
   for turn = 1, math.max(#parts[1], #parts[2], #parts[3]) do
     for _, part in ipairs(parts) do
       runs[#runs + 1] = part[turn]
@@ -145,16 +142,8 @@ local function plan_runs(sent)
   return runs
 end
 
----@param sent SentType[]
----@return SentType[] usual those that are sent without faults
-function field_scan.select_usual(sent) return select_types(sent, false) end
-
-local function list_others(c, ...)
-  local others = {}
-  for _, id in ipairs(c.replicas) do
-    if id ~= select(1, ...) and id ~= select(2, ...) then table.insert(others, id) end
-  end
-  return others
+local function list_others(c, one, another)
+  return lists.filter(c.replicas, function(id) return id ~= one and id ~= another end)
 end
 
 ---A traitor that tracks its peers sends nothing to one that has the truth already. So the others' copies are late.
@@ -220,31 +209,11 @@ local function add_lies(d, run, within)
   end
 end
 
-local function sends_all(id, run)
-  for _, lie in ipairs(run) do
-    local is_sender = false
-    for _, sender in ipairs(lie.entry.senders) do
-      is_sender = is_sender or sender == id
-    end
-    if not is_sender then return false end
-  end
-  return true
-end
-
 ---The surveys saw a fresh cluster. If the life has a traitor that sends all the types in its present role, that one
 ---lies.
-local function fit_to_life(d, run)
-  local names, traitor = d.life.names, d.life.traitor
-  for _, id in ipairs(traitor and d.c.replicas or {}) do
-    if (names[id] or id) == traitor and id ~= run.by and sends_all(id, run) then
-      for at, f in ipairs(d.faults) do
-        if f[1] == "set" or f[1] == "delay" then
-          d.faults[at] = roles.rename({ f }, { [id] = run.by, [run.by] = id })[1]
-        end
-      end
-    end
-  end
-  d.faults, d.cast.is_leading = roles.rename(d.faults, names), false
+local function choose_liar(d, run)
+  local id = lists.find(d.c.replicas, function(id) return (d.life.names[id] or id) == d.life.traitor end)
+  return lists.all(run, function(lie) return lists.has(lie.entry.senders, id) end) and id or run.by
 end
 
 ---Adds the faults of a run of the field scan.
@@ -253,16 +222,17 @@ end
 ---@return boolean has_added false if the run does not belong to the field scan, or the field scan is complete
 function field_scan.draw(d, number)
   local turn = d.able.set and TURNS[number % PERIOD]
-  planned = planned or turn and plan_runs(d.surveyed)
+  planned = planned or turn and plan_runs(d.life.draw.sent or {})
   local run = turn and planned[number // PERIOD * SHARE + turn + 1]
   if not run then return false end
-  local within = run.is_lasting and LASTING or d.c.n + 2
+  local setting, within, liar = {}, run.is_lasting and LASTING or d.c.n + 2, choose_liar(d, run)
   if run.setting then
-    d.faults, within = surveys.SETTINGS[run.setting](d.c, d.cast)
+    setting, within = field_scan.SETTINGS[run.setting](d.c, d.cast)
   end
   add_lies(d, run, within)
   if not d.c.gossips and d.cast.has[run.setting and "view_change" or "vote"] then delay_quorums(d, run, within) end
-  fit_to_life(d, run)
+  local lies = roles.rename(d.faults, { [liar] = run.by, [run.by] = liar })
+  d.faults, d.cast.is_leading = roles.rename(lists.join { setting, lies }, d.life.names), false
   return true
 end
 

@@ -4,7 +4,7 @@
 local changes = require "experiment.changes"
 local lists = require "lists"
 local traitor, new_random = schedule.use "lies_traitor", schedule.use "random"
-local try = traitor.try
+local try, get = traitor.try, require "experiment.messages".get
 
 local fields = {}
 
@@ -28,27 +28,12 @@ local SENDERS = {
   leader = true,
   id = true,
 }
-local LYING = {
-  propose = true,
-  vote = true,
-  certificate = true,
-  view_change = true,
-  new_view = true,
-  checkpoint = true,
-  sync = true,
-  other = true,
-}
+local OF_CLIENTS = { request = true, reply = true }
 local RARE = { view_change = true, new_view = true, checkpoint = true, sync = true }
 
 ---@param path string
 ---@return string name of its last field
 local function get_name(path) return (path:gsub("%[%d+%]$", "[]"):match("[^.]*$")) end
-
-local function is_signed(c, m)
-  for _, row in ipairs(c.types) do
-    if row.name == m.type then return row.signed end
-  end
-end
 
 ---The parts of a message, in groups that differ only in the elements of lists, so that long lists do not crowd out the
 ---rest.
@@ -56,22 +41,19 @@ end
 ---@param m Message
 ---@return table[][] groups of the rows of m:paths()
 local function group_parts(c, m)
-  local groups, places, may_name = {}, {}, is_signed(c, m)
-  for _, part in ipairs(m:paths()) do
-    local key = part.path:gsub("%[%d+%]", "[]")
-    local word = get_name(part.path):lower():gsub("_", ""):gsub("(.)id$", "%1"):gsub("(.)index$", "%1")
-    if may_name or not SENDERS[word] or key:find("[", 1, true) then
-      places[key] = places[key] or #groups + 1
-      groups[places[key]] = groups[places[key]] or {}
-      table.insert(groups[places[key]], part)
-    end
-  end
-  return groups
+  local may_name = traitor.is_signed(c, m)
+  return (
+    lists.group(m:paths(), function(part)
+      local key = part.path:gsub("%[%d+%]", "[]")
+      local word = get_name(part.path):lower():gsub("_", ""):gsub("(.)id$", "%1"):gsub("(.)index$", "%1")
+      return (may_name or not SENDERS[word] or key:find("[", 1, true)) and key or nil
+    end)
+  )
 end
 
 ---Notes the types that the traitor sends before a fault without a type begins.
 local function note_type(_, f, m)
-  if f.type or f.state.stage == "active" or m.from ~= f.by or m.to >= 128 or not LYING[m.kind] then return end
+  if f.type or f.state.stage == "active" or m.from ~= f.by or m.to >= 128 or OF_CLIENTS[m.kind] then return end
   if f.state.sees_copies and m.decoded and m.origin == "relayed" then return end
   f.memory.sent = f.memory.sent or {}
   if not f.memory.sent[m.type] then
@@ -94,11 +76,12 @@ local function takes_type(f, m, r)
   return f.memory.takes[m.type]
 end
 
----Tries changes until the message can have one, and writes that into the fault. The choice has a generator of its own:
----the fault's then draws the same when the line is repeated.
+---Makes the fault's change. If it has none yet, this tries changes until the message can have one, and writes that into
+---the fault. The choice has a generator of its own: the fault's then draws the same when the line is repeated.
 ---@param draw fun(r: Random, part: table): table? the keys of a change
 ---@param apply fun(c: table, f: table, m: Message, change: table): Message?
-local function choose(c, f, m, draw, apply)
+local function make_lie(c, f, m, draw, apply)
+  if f.field then return apply(c, f, m, f) end
   local r = f.memory.chooser or new_random(~(f.seed or 0))
   f.memory.chooser = r
   if not f.hide and not takes_type(f, m, r) then return end
@@ -135,7 +118,7 @@ local function draw_messages(c, r, cast)
 end
 
 local function has_fields(c)
-  if #traitor.rows(c, LYING) > 1 then return true end
+  if #lists.filter(c.types, function(row) return not OF_CLIENTS[row.kind] end) > 1 then return true end
   return nil, "its messages are not decoded"
 end
 
@@ -150,9 +133,7 @@ local function alter(c, f, m, change, how)
   local lie = try(m, "alter", change.field, how or change)
   if change.field:find("^envelope%.") and is_relabelled(c, m, lie) then return nil end
   if lie and change.rehash then
-    local second = lie.kind == "propose"
-      and traitor.get(lie, "value") == traitor.get(m, "value")
-      and try(lie, "perturb")
+    local second = lie.kind == "propose" and get(lie, "value") == get(m, "value") and try(lie, "perturb")
     lie = second and try(second, "sign", f.by)
   end
   return traitor.permit(c, f, lie or nil)
@@ -190,12 +171,7 @@ fields.set = {
   draw = draw_lie,
   see = note_type,
   message = function(c, f, m)
-    local lie
-    if f.field then
-      lie = alter(c, f, m, f)
-    else
-      lie = choose(c, f, m, draw_change, alter)
-    end
+    local lie = make_lie(c, f, m, draw_change, alter)
     return lie and tell(c, f, m, lie, "another " .. f.field) or nil
   end,
 }
@@ -217,12 +193,9 @@ local function is_alike(part, other)
 end
 
 local function draw_source(r, part, f, m)
-  local change, names, alike = { back = r:pick { 1, 1, 2, 3, 4, 6, 9, 14 }, rehash = r:chance(0.25) or nil }, {}, {}
+  local change, alike = { back = r:pick { 1, 1, 2, 3, 4, 6, 9, 14 }, rehash = r:chance(0.25) or nil }, {}
   if r:chance(0.6) then return change end
-  for name in pairs(f.memory.kept or {}) do
-    names[#names + 1] = name
-  end
-  local source = r:pick(names)
+  local source = r:pick(lists.keys(f.memory.kept or {}))
   local earlier = source and traitor.recall(f, source, change.back - (source == m.type and 0 or 1))
   for _, other in ipairs(earlier and earlier:paths() or {}) do
     if is_alike(part, other) then alike[#alike + 1] = other.path end
@@ -243,12 +216,7 @@ fields.splice = {
     if m.kind ~= "request" then traitor.remember(f, m, m.type) end
   end,
   message = function(c, f, m)
-    local lie
-    if f.field then
-      lie = splice(c, f, m, f)
-    else
-      lie = choose(c, f, m, function(r, part) return draw_source(r, part, f, m) end, splice)
-    end
+    local lie = make_lie(c, f, m, function(r, part) return draw_source(r, part, f, m) end, splice)
     return lie and tell(c, f, m, lie, "an earlier " .. f.field) or nil
   end,
 }
@@ -279,8 +247,7 @@ fields.corrupt = {
 ---@return Message?
 local function hide(c, f, m)
   local function empty(_, _, _, change) return alter(c, f, m, change, { absent = true }) end
-  if f.field then return empty(c, f, m, f) end
-  return choose(c, f, m, function(r, part)
+  return make_lie(c, f, m, function(r, part)
     local is_report = part.type == "list" and part.size > 0 or part.type == "message" and not part.absent
     return is_report
         and not part.path:find("^envelope%.")

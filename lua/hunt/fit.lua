@@ -49,11 +49,10 @@ end
 ---@param f WrittenFault
 ---@return string? reason
 local function explain_idle_fault(c, f)
-  local event, can = f.at, f.state.kind.can
+  local event = f.at
   local reason = matching.find_lack(c, f) or find_missing_message(c, f.what) or find_missing_message(c, f.source)
   if not reason and type(event) == "table" then reason = matching.find_lack(c, event, event[1]) end
-  if not reason and can then reason = select(2, can(c)) end
-  return reason or f.state.refusal
+  return reason or select(2, form.can(c, f.state.kind)) or f.state.refusal
 end
 
 ---@param c turncoat.Context

@@ -31,6 +31,17 @@ function form.find_kind(name)
   return schedule.use "faults"[name] or schedule.use "lies"[name] or schedule.use "incidents"[name]
 end
 
+---@param c table the context
+---@param kind table
+---@return boolean? can the cluster can have such a fault
+---@return string? why not
+function form.can(c, kind)
+  if kind.can then return kind.can(c) end
+  local lacked = lists.find(kind.actions or {}, function(action) return not c:can(action) end)
+  if lacked then return c:can(lacked) end
+  return true
+end
+
 ---@param value any a list, or its only element
 ---@return any[]
 function form.as_list(value) return type(value) == "table" and value or { value } end
@@ -38,10 +49,7 @@ function form.as_list(value) return type(value) == "table" and value or { value 
 ---@param value any a list, or its only element
 ---@param wanted any
 ---@return boolean
-function form.has(value, wanted)
-  if type(value) ~= "table" then return value == wanted end
-  return lists.has(value, wanted)
-end
+function form.has(value, wanted) return lists.has(form.as_list(value), wanted) end
 
 local function is_heal(f) return type(f) == "table" and f[1] == "heal" and next(f, 1) == nil end
 
@@ -108,11 +116,10 @@ function form.is_crash_point(event) return type(event) == "table" and event.when
 ---@param f Fault
 ---@return table[] events those of `at` and `ends` that are patterns of messages
 function form.list_message_events(f)
-  local events = {}
-  for _, key in ipairs { "at", "ends" } do
-    if type(f[key]) == "table" and not form.is_crash_point(f[key]) then table.insert(events, f[key]) end
-  end
-  return events
+  return lists.map(
+    { "at", "ends" },
+    function(key) return type(f[key]) == "table" and not form.is_crash_point(f[key]) and f[key] or nil end
+  )
 end
 
 local function find_point_mistake(event, n)
@@ -148,6 +155,7 @@ function form.find_mistake(f, n)
     kind.needs or {}
   )
   local mistake = find_filter_mistake(f, known, n)
+  mistake = mistake or kind.strike and f.node == nil and "expected node = nodes"
   for key, wanted in pairs(kind.needs or {}) do
     local is_given = wanted == "nodes" and is_nodes(f[key], n, key ~= "node") or type(f[key]) == wanted
     mistake = mistake or not is_given and "expected " .. key .. " = " .. wanted

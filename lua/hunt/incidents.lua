@@ -1,5 +1,5 @@
 -- The kinds of fault that operators meet: of disks, joining, upgrades, outages, requests, resources, clocks, side
--- services and addresses. They have the form of faults.lua; operations.lua and sides.lua draw them. Three more keys:
+-- services and addresses. They have the form of faults.lua; operations.lua draws them. Three more keys:
 --
 --   oracle       The oracle that this fault is meant for. It needs a run of its own.
 --   cuts_power   It needs the unsynced data of the disks to be followed.
@@ -12,22 +12,6 @@ local FLOODED = { vote = true, propose = true, checkpoint = true, view_change = 
 
 local incidents = {}
 
-local function can(action)
-  return function(c) return c:can(action) end
-end
-
-local function list_nodes(f) return lists.keys(f.state.node) end
-
----The function that calls `act(c, id, f)` for each replica of a fault.
-local function for_nodes(act)
-  return function(c, f)
-    for id in pairs(f.state.node) do
-      act(c, id, f)
-    end
-    f.state.has_acted = true
-  end
-end
-
 ---Only a write that has just been made can be torn.
 local function draw_point(r, cast, how)
   local point = { when = "after", call = "write", nth = r:int(1, 6), from = cast.victim, decisions = cast.decision + 1 }
@@ -38,10 +22,8 @@ local function draw_point(r, cast, how)
 end
 
 incidents.power_off = {
-  needs = { node = "nodes" },
   words = { "all", "suffix", "torn" },
   actions = { "power_off", "restart" },
-  can = can "power_off",
   restarts = true,
   draw = function(c, r, cast)
     local f = {
@@ -61,89 +43,75 @@ incidents.power_off = {
     }
     return f
   end,
-  begin = for_nodes(function(c, id, f) c:power_off(id, f.how) end),
-  finish = faults.kill.finish,
+  strike = function(c, id, f) c:power_off(id, f.how) end,
+  mend = faults.kill.mend,
 }
 
 incidents.fail_sync = {
-  needs = { node = "nodes" },
   actions = { "fail_sync", "power_off", "restart" },
-  can = can "power_off",
   restarts = true,
-  draw = function(_, r, cast)
-    local node = cast.target(r)
-    return { node = node, lasts = cast.time(r, { 0.3, 1 }), ends = r:int(1, 3) }
-  end,
-  begin = for_nodes(function(c, id) c:fail_sync(id) end),
-  finish = for_nodes(function(c, id)
+  draw = function(_, r, cast) return { node = cast.target(r), lasts = cast.time(r, { 0.3, 1 }), ends = r:int(1, 3) } end,
+  strike = function(c, id) c:fail_sync(id) end,
+  mend = function(c, id)
     c:power_off(id, "all")
     c:repair(id)
     c:restart(id)
-  end),
+  end,
 }
 
 incidents.fill_disk = {
-  needs = { node = "nodes" },
   actions = { "fill_disk", "kill", "restart" },
-  can = can "fill_disk",
   restarts = true,
   draw = incidents.fail_sync.draw,
-  begin = for_nodes(function(c, id) c:fill_disk(id) end),
-  finish = for_nodes(function(c, id)
+  strike = function(c, id) c:fill_disk(id) end,
+  mend = function(c, id)
     c:kill(id)
     c:repair(id)
     c:restart(id)
-  end),
+  end,
 }
 
 incidents.damage = {
-  needs = { node = "nodes" },
   keys = { "files" },
   words = { "truncate", "flip", "wipe" },
   actions = { "damage", "wipe", "restart" },
-  can = can "damage",
   restarts = true,
   draw = function(_, r, cast) return { node = cast.target(r), how = r:pick(incidents.damage.words) } end,
-  begin = for_nodes(function(c, id, f)
+  strike = function(c, id, f)
     if f.how == "wipe" then
       c:wipe(id)
     else
       c:damage(id, f.how, f.files)
     end
-  end),
-  finish = faults.kill.finish,
+  end,
+  mend = faults.kill.mend,
 }
 
 incidents.restore = {
-  needs = { node = "nodes", lasts = "number" },
+  needs = { lasts = "number" },
   actions = { "back_up", "restore", "restart" },
-  can = can "restore",
   restarts = true,
   draw = function(_, r, cast)
     return { node = cast.target(r), lasts = cast.time(r, { 1, 3 }), ends = r:pick { 1, 2, 5 } }
   end,
-  begin = for_nodes(function(c, id) c:back_up(id) end),
-  finish = for_nodes(function(c, id)
+  strike = function(c, id) c:back_up(id) end,
+  mend = function(c, id)
     c:restore(id)
     c:restart(id)
-  end),
+  end,
 }
 
 incidents.join = {
-  needs = { node = "nodes" },
   keys = { "late" },
   words = { "blocks", "snapshot" },
   actions = { "join" },
-  can = can "join",
   lasting = true,
   draw = function(_, r, cast) return { node = cast.target(r), at = cast.decision + r:pick { 1, 3, 6 } } end,
-  begin = for_nodes(function(c, id, f) c:join(id, f.how) end),
+  strike = function(c, id, f) c:join(id, f.how) end,
 }
 
 incidents.upgrade = {
-  needs = { node = "nodes" },
   actions = { "upgrade", "downgrade" },
-  can = can "upgrade",
   lasting = true,
   draw = function(c, r, cast)
     return {
@@ -151,36 +119,34 @@ incidents.upgrade = {
       lasts = r:chance(0.3) and cast.time(r, { 3 }) or nil,
     }
   end,
-  begin = for_nodes(function(c, id) c:upgrade(id) end),
-  finish = for_nodes(function(c, id) c:downgrade(id) end),
+  strike = function(c, id) c:upgrade(id) end,
+  mend = function(c, id) c:downgrade(id) end,
 }
 
 incidents.outage = {
   needs = { node = "nodes", lasts = "number" },
   actions = { "outage" },
   oracle = "reconnection",
-  can = can "outage",
   draw = function(c, r) return { node = c.replicas, lasts = r:pick { 60, 120, 300 } } end,
   begin = function(c, f)
-    c:outage(list_nodes(f), f.lasts)
+    c:outage(lists.keys(f.state.node), f.lasts)
     f.state.has_acted = true
   end,
 }
 
 incidents.requests = {
-  needs = { node = "nodes", count = "number" },
+  needs = { count = "number" },
   keys = { "bytes" },
   words = { "transactions", "queries" },
   actions = { "burst" },
   oracle = "inclusion",
-  can = can "burst",
   lasting = true,
   draw = function(_, r, cast)
     local f = r:pick { { count = 100 }, { count = 20 }, { count = 3, bytes = 100000 }, { count = 50, how = "queries" } }
     f.node = cast.target(r)
     return f
   end,
-  begin = for_nodes(function(c, id, f) c:burst(id, f.count, f.how == "queries" and f.how or f.bytes) end),
+  strike = function(c, id, f) c:burst(id, f.count, f.how == "queries" and f.how or f.bytes) end,
 }
 
 incidents.exhaust = {
@@ -207,10 +173,9 @@ incidents.exhaust = {
 }
 
 incidents.wrong_time = {
-  needs = { node = "nodes", seconds = "number" },
+  needs = { seconds = "number" },
   actions = { "skew" },
   oracle = "block-time",
-  can = can "skew",
   draw = function(c, r, cast)
     return {
       node = r:pick { "leader", "next" },
@@ -219,8 +184,8 @@ incidents.wrong_time = {
       ends = c.n + 1,
     }
   end,
-  begin = faults.skew.begin,
-  finish = faults.skew.finish,
+  strike = faults.skew.strike,
+  mend = faults.skew.mend,
 }
 
 ---The function that does `action` to the side services of a fault: all of each replica, or the one that `side` gives by
@@ -243,7 +208,6 @@ local function define_side_fault(action, ending)
     needs = { node = "nodes" },
     keys = { "side" },
     actions = { action, ending == "restart_side" and ending or nil },
-    can = can(action),
     lasting = not ending,
     find_mistake = function(f)
       if f.side == nil or type(f.side) == "string" or math.type(f.side) == "integer" then return nil end
@@ -264,12 +228,10 @@ incidents.pause_side = define_side_fault("pause_side", "resume_side")
 incidents.cut_side = define_side_fault("cut_side")
 
 incidents.move = {
-  needs = { node = "nodes" },
   actions = { "move" },
-  can = can "move",
   lasting = true,
   draw = function(_, r, cast) return { node = cast.target(r) } end,
-  begin = for_nodes(function(c, id) c:move(id) end),
+  strike = function(c, id) c:move(id) end,
 }
 
 for _, kind in pairs(incidents) do

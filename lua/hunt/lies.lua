@@ -3,7 +3,7 @@
 
 local lists = require "lists"
 local traitor, fields = schedule.use "lies_traitor", schedule.use "fields"
-local try, get, recall = traitor.try, traitor.get, traitor.recall
+local try, get, recall = traitor.try, require "experiment.messages".get, traitor.recall
 
 local lies = { parents = schedule.use "lies_parents" }
 for name, kind in pairs(fields.kinds) do
@@ -132,7 +132,7 @@ local function make_stale(c, f, m)
 end
 
 ---A view change with an older certificate, or with all that an earlier one reported.
-local function make_stale_report(f, m)
+local function make_stale_report(_, f, m)
   local back = get_number(f, "back", 1)
   local proposal, earlier = recall(f, "propose", back), recall(f, m.type, back)
   local report = proposal and try(m, "with_certificate", proposal)
@@ -161,12 +161,7 @@ lies.stale = {
   message = function(c, f, m)
     if f.what ~= "view_change" then return traitor.lead(c, f, m, make_stale) end
     if m.kind ~= "view_change" or not is_own(m) then return end
-    local report
-    if f.hide then
-      report = fields.hide(c, f, m)
-    else
-      report = make_stale_report(f, m)
-    end
+    local report = (f.hide and fields.hide or make_stale_report)(c, f, m)
     return report and replace(report, "a false report") or nil
   end,
 }
@@ -182,14 +177,10 @@ local function shorten(c, signers)
 end
 
 local function make_doubtful(c, f, m)
-  local found, which
-  for i, certificate in ipairs(m:certificates()) do
-    if not found and certificate.signers[1] then
-      found, which = certificate, i
-    end
-  end
-  if not found then return nil end
-  local signers, last = shorten(c, found.signers)
+  local certificates = m:certificates()
+  local which = lists.find(lists.keys(certificates), function(i) return certificates[i].signers[1] end)
+  if not which then return nil end
+  local signers, last = shorten(c, certificates[which].signers)
   if f.how == "empty" then signers = {} end
   if f.how == "foreign" and not has_signed_votes(c) then return nil end
   if f.how == "padded" or f.how == "foreign" then signers[#signers + 1] = f.how == "foreign" and c.n or last end
@@ -230,14 +221,10 @@ lies.certificate = {
 
 ---What another replica has said is passed on only with its signature; without one the traitor says it in its own name.
 local function replay(c, f)
-  local signed = {}
-  for _, row in ipairs(c.types) do
-    signed[row.name] = row.signed
-  end
   for back = math.min(get_number(f, "last", 8), SENDS_MAX // (c.n - 1) + 1) - 1, 0, -1 do
     local m = recall(f, "what", back + get_number(f, "back", 0))
     local own = m and (m.from == f.by or not m:is_anonymous()) and try(m, "sign", f.by)
-    if own then traitor.send(c, f, signed[m.type] and get(m, "signer") ~= f.by and m or own) end
+    if own then traitor.send(c, f, traitor.is_signed(c, m) and get(m, "signer") ~= f.by and m or own) end
   end
 end
 

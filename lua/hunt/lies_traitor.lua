@@ -1,6 +1,6 @@
 -- What the kinds of lie share: the traitor's memory, the messages that it may call its own, and its second proposals.
 
-local lists = require "lists"
+local lists, get = require "lists", require "experiment.messages".get
 
 ---@class ScheduleTraitor
 ---@field refusal string? why the latest call of `try` that failed did so; fit.lua reads it
@@ -26,14 +26,12 @@ end
 
 local try = traitor.try
 
+---@param c table
 ---@param m Message
----@param name string
----@return any value nil if the message has no such field
-function traitor.get(m, name)
-  if m:has(name) then return m[name] end
+---@return boolean is_signed the protocol file can sign messages of its type
+function traitor.is_signed(c, m)
+  return lists.any(c.types, function(row) return row.name == m.type and row.signed end)
 end
-
-local get = traitor.get
 
 -- ---- drawing ----
 

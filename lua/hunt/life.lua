@@ -8,7 +8,7 @@
 local lists = require "lists"
 
 local strategies, operations, kinds = schedule.use "strategies", schedule.use "operations", schedule.use "draft".kinds
-local roles, write = schedule.use "roles", schedule.use "text"
+local form, roles, write = schedule.use "form", schedule.use "roles", schedule.use "text"
 
 local RUNS_MAX = 20 -- a finding that needs its whole life is shrunk from all of them
 local TEXT_MAX = 16000 -- bytes of faults after which no further run is drawn
@@ -32,14 +32,14 @@ local TEXT_MAX = 16000 -- bytes of faults after which no further run is drawn
 ---@field setting integer? of a survey
 ---@field fixed_powers string? for the first survey: why turncoat cannot set the voting powers
 
----@class Life
+---@class Life: Plan
 ---@field draw Draw
 ---@field able table<string, boolean>
 ---@field cuts_power boolean its runs do
 ---@field is_over boolean?
+---@field draft Draft of its latest run
 ---@field is_done table<integer, boolean> by place in the offer
 ---@field ranks table<integer, integer> likewise, as last drawn
----@field count integer of its runs
 ---@field bytes integer of their faults
 ---@field traitor integer?
 ---@field leaders integer[]? of the next n views, when the present run began
@@ -51,11 +51,7 @@ Life.__index = Life
 ---The faults of a run that are known before the cluster starts.
 ---@param offered OfferedRun
 ---@return table[]
-function Life.foresee(offered)
-  local faults = table.move(offered.parent or {}, 1, #(offered.parent or {}), 1, {})
-  faults[#faults + 1] = operations.foresee(offered)
-  return faults
-end
+function Life.foresee(offered) return lists.join { offered.parent or {}, { operations.foresee(offered) } } end
 
 local function cuts_power(offered)
   return lists.any(Life.foresee(offered), function(f) return kinds[f[1]] and kinds[f[1]].cuts_power end)
@@ -79,17 +75,11 @@ end
 
 ---An incident with an oracle of its own, or a late replica, affects the whole life.
 local function is_alone(offered)
-  for _, f in ipairs(Life.foresee(offered)) do
-    if f.late or kinds[f[1]] and kinds[f[1]].oracle then return true end
-  end
-  return offered.is_alone
+  local function affects_life(f) return f.late or kinds[f[1]] and kinds[f[1]].oracle end
+  return offered.is_alone or lists.any(Life.foresee(offered), affects_life)
 end
 
-local function find_traitor(faults)
-  for _, f in ipairs(faults) do
-    if f.by then return f.by end
-  end
-end
+local function find_traitor(faults) return lists.map(faults, "by")[1] end
 
 local function is_final(faults)
   return lists.any(faults, function(f) return kinds[f[1]].is_final end)
@@ -102,57 +92,38 @@ local function has_rotating_leader(sent) return lists.any(sent or {}, "rotates")
 
 function Life:fits(c, d)
   local by = find_traitor(d.faults)
-  for _, f in ipairs(d.faults) do
-    if f.by and f.by ~= by then return false end
-  end
-  if self.traitor and by ~= self.traitor then return false end
+  if lists.distinct(d.faults, "by")[2] or self.traitor and by ~= self.traitor then return false end
   return not by or not d.cast.is_leading or c:leader() == by or has_rotating_leader(self.draw.sent)
 end
 
 function Life:take(place, d)
-  self.is_done[place], self.count, self.traitor = true, self.count + 1, self.traitor or find_traitor(d.faults)
+  table.insert(self.parts, d.faults)
+  self.is_done[place], self.draft, self.traitor = true, d, self.traitor or find_traitor(d.faults)
   self.bytes = self.bytes + #write(d.faults)
-  self.is_over = self.count == RUNS_MAX
+  self.is_over = #self.parts == RUNS_MAX
     or self.bytes > TEXT_MAX
     or is_final(d.faults)
     or is_alone(self.draw.runs[place])
-  return d
+  return place
 end
-
----Call it when a run begins.
----@param c table the context
-function Life:note_leaders(c) self.leaders = roles.list(c) end
-
----Faults of the present run, for a fresh cluster: each replica is replaced by the one that had its role when the life
----began.
----@param faults table[]
----@return table[]
-function Life:adapt(faults) return roles.rename(faults, roles.match(self.leaders, self.first_leaders)) end
 
 ---@param c table the context
 ---@param draw Draw with runs
----@return Life life
----@return Draft first its first run
+---@return Life life with its first run
 function Life.begin(c, draw)
-  local life = setmetatable({
-    draw = draw,
-    able = strategies.list_able(c),
-    is_done = {},
-    ranks = {},
-    count = 0,
-    bytes = 0,
-    cuts_power = cuts_power(draw.runs[1]),
-    first_leaders = roles.list(c),
-    names = {},
-  }, Life)
-  return life, life:take(1, strategies.draw(c, life, draw.runs[1]))
+  for _, offered in ipairs(draw.runs) do -- a corpus may have faults that are mistaken for this cluster
+    offered.parent = lists.filter(offered.parent or {}, function(f) return not form.find_mistake(f, c.n) end)
+  end
+  local life = setmetatable({ draw = draw, parts = {}, is_done = {}, ranks = {}, bytes = 0, names = {} }, Life)
+  life.able, life.cuts_power, life.first_leaders = strategies.list_able(c), cuts_power(draw.runs[1]), roles.list(c)
+  life:take(1, strategies.draw(c, life, draw.runs[1]))
+  return life
 end
 
----Draws the next run.
----@param c table the context
----@return Draft? next nil if the life is over
----@return integer? place of that run in the offer
-function Life:go_on(c)
+function Life:begin_part(c) self.leaders = roles.list(c) end
+
+---@return integer? place of the next run in the offer; nil if the life is over
+function Life:draw_next(c)
   self.names = has_rotating_leader(self.draw.sent) and {} or roles.match(self.first_leaders, roles.list(c))
   for wanted = self.traitor and 2 or 0, self.is_over and -1 or 3 do
     for place, offered in ipairs(self.draw.runs) do
@@ -163,9 +134,17 @@ function Life:go_on(c)
         and write(offered.setup) == write(self.draw.runs[1].setup)
         and strategies.draw(c, self, offered)
       if d then self.ranks[place] = rank(d.faults) end
-      if d and self.ranks[place] == wanted and self:fits(c, d) then return self:take(place, d), place end
+      if d and self.ranks[place] == wanted and self:fits(c, d) then return self:take(place, d) end
     end
   end
+end
+
+---Hands over the `pairs` of a run, and the place of the `next`. `adapted` has its effective faults for a fresh cluster:
+---each replica is replaced by the one that had its role when the life began.
+function Life:end_part(c, handed)
+  handed.pairs = schedule.use "pairs".identify(self.draft, handed.effective)
+  handed.adapted = self.parts[2] and roles.rename(handed.effective, roles.match(self.leaders, self.first_leaders))
+  handed.next = self:draw_next(c)
 end
 
 return Life

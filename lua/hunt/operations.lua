@@ -2,6 +2,8 @@
 --
 -- The kind of incident follows from the number of the run, because some kinds must be known before the cluster starts.
 
+local lists = require "lists"
+
 local TURNS = {
   "power_off",
   "damage",
@@ -64,6 +66,10 @@ local SWARM_TURNS = {
 }
 local SWARM_KINDS = { late = "join", pair = "power_off" }
 local SUBSTITUTES = { "damage", "restore", "join", "upgrade" } -- which need nothing before the start
+-- Faults of side services and new addresses take the place of other runs, where the cluster can have them. In
+-- operations these are turns that repeat an earlier kind. In swarm they are those without another plan.
+local SIDES = { "kill_side", "cut_side", "move", "pause_side" }
+local SIDE_TURNS, SWARM_SIDE = { [8] = 0, [10] = 1, [11] = 2, [12] = 3 }, 6
 
 ---@class Incident
 ---@field [1] string its kind
@@ -87,11 +93,7 @@ local BESIDE = {
   wrong_time = NETWORK,
 }
 
-local operations = { needs = {}, uses = {} }
-
-for name in pairs(schedule.use "incidents") do
-  table.insert(operations.needs, name)
-end
+local operations = { needs = lists.keys(schedule.use "incidents"), uses = {} }
 
 ---The incident of a drawn run, as far as it is known before the cluster starts.
 ---@param draw OfferedRun
@@ -128,11 +130,28 @@ local function add_false_history(d, joiner)
   end
 end
 
----Adds the incident and the faults beside it.
+---After a round of SIDES, swarm gives them only every second of their runs.
+---@return integer? turn counts these runs from 0; nil if this is none
+local function find_side_turn(offered)
+  local turn, slot = SIDE_TURNS[offered.run % #TURNS], offered.run // SWARM_PERIOD
+  if offered.strategy == "operations" then return turn and offered.run // #TURNS * #SIDES + turn end
+  if offered.strategy ~= "swarm" or offered.run % SWARM_PERIOD ~= SWARM_SIDE then return nil end
+  return slot < #SIDES and slot or slot % 2 == 0 and (slot + #SIDES) // 2 or nil
+end
+
+---Adds the incident of a run, and the faults beside it.
 ---@param d Draft
----@param incident Incident
----@return boolean is_added false if the cluster cannot have it
-function operations.add(d, incident)
+---@param offered OfferedRun
+---@return boolean is_added false if the run has none, or the cluster cannot have it
+function operations.add(d, offered)
+  local turn, sides = find_side_turn(offered), lists.filter(SIDES, function(name) return d.able[name] end)
+  if turn and sides[1] then
+    d:add(sides[turn % #sides + 1])
+    if turn >= #sides then d:add_some({ "drop", "delay", "hold", "cut", "kill" }, d.r:pick { 0, 1, 1, 2 }) end
+    return true
+  end
+  local incident = operations.foresee(offered)
+  if not incident then return false end
   if incident.pair and schedule.use "pairs".draw(d, incident.pair) then return true end
   local f = d:add(incident[1])
   if not f then return false end

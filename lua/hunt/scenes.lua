@@ -1,7 +1,7 @@
 -- The fault "scene": it drives the cluster into a state of experiment/states.lua. Reaching it is the event "scene", and
 -- the replica that lags or holds the prepared value is the "subject" of the faults that begin then.
 
-local states, shape = require "experiment.states", require "probes.lib.shape"
+local states = require "experiment.states"
 
 local PATIENCE = 12 -- view timeouts: for a slot that suits, and for two views with their back-off
 local SLOTS_MAX = 8 -- that are tried
@@ -23,11 +23,8 @@ for _, row in ipairs(states.list) do
 end
 
 function scene.can(c)
-  if not (shape.has_kind(c, "propose") and shape.has_kind(c, "vote")) then
-    return nil, "it needs proposals and votes"
-  end
-  if #c.groups > 1 then return nil, "the replicas form several groups" end
-  return true
+  local obstacle = states.find_obstacle(c)
+  return not obstacle, obstacle
 end
 
 function scene.draw(_, r) return { how = r:pick(scene.drawn), for_leader = r:chance(0.5) or nil } end

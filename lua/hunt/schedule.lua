@@ -3,7 +3,7 @@
 --
 -- { "heal" } parts a schedule: the attack ends there, and begins again with the next part once the cluster has
 -- recovered. A schedule with `draw` is a life of `turncoat hunt`, whose parts life.lua draws. form.lua checks a
--- schedule, course.lua performs each part, and report.lua hands over what happened in it.
+-- schedule, and course.lua performs each part.
 
 local lists = require "lists"
 
@@ -11,34 +11,32 @@ local course, form = schedule.use "course", schedule.use "form"
 
 local PHASES = { before = 1, during = 0.1, after = 0.1 } -- seconds; the last two are lengthened as needed
 
----@class Plan the parts of a schedule, or of a life, while they are performed
+---The parts of a written schedule, a life (life.lua) or a survey (survey.lua). Only the last two have methods.
+---@class Plan
 ---@field parts table[][] the lists of faults; of a life, those that were drawn so far
----@field at integer the present one
----@field life Life?
----@field draft Draft? of the latest run of a life
----@field limits table<string, Limit>? of a survey
----@field survey table?
-
----Leaves out the faults of a corpus that are mistaken for this cluster.
-local function check_parents(c, runs)
-  for _, offered in ipairs(runs) do
-    offered.parent = lists.filter(offered.parent or {}, function(f) return not form.find_mistake(f, c.n) end)
-  end
-end
+---@field begin_part? fun(self: Plan, c: table)
+---@field see? fun(self: Plan, c: table, m: Message) gets the messages that no fault affects
+---@field end_part? fun(self: Plan, c: table, handed: table): table<string, Limit>? adds to what the part hands over
 
 ---@return Plan
 local function begin_plan(c, where, declared)
-  local plan, draw = { parts = form.split_parts(declared), at = 0 }, declared.draw
   form.check_faults(where, declared, c.n, c)
-  if draw and draw.runs then
-    check_parents(c, draw.runs)
-    plan.life, plan.draft = schedule.use "life".begin(c, draw)
-    plan.parts[1] = plan.draft.faults
-  elseif draw then
-    plan.survey, plan.limits = schedule.use "strategies".survey(c, draw)
-    plan.parts[1] = plan.survey.faults
-  end
-  return plan
+  if not declared.draw then return { parts = form.split_parts(declared) } end
+  return schedule.use(declared.draw.runs and "life" or "survey").begin(c, declared.draw)
+end
+
+local function describe_fault(f)
+  return "\n" .. schedule.use "text"(f) .. (f.state.has_acted and "," or ", -- no effect")
+end
+
+---Hands over the `faults` of a part, and the `effective` ones, to proxy/runner/sources/draws/lives.c.
+local function report_part(c, plan, faults)
+  local handed = { faults = faults, effective = lists.filter(faults, function(f) return f.state.has_acted end) }
+  local limits = plan.end_part and plan:end_part(c, handed)
+  local data = schedule.use "data"(handed)
+  data.limits = limits
+  if plan.end_part then return c:report("schedule", data, "the faults of the schedule were drawn") end
+  c:report("schedule", data, "faults of the schedule:" .. table.concat(lists.map(faults, describe_fault)))
 end
 
 ---Leaves the run inconclusive if a fault does not fit. It is called after the last part, because an open claim would
@@ -79,22 +77,25 @@ end
 ---@param where string file and line of the declaration
 ---@return table attack
 return function(name, declared, where)
-  local run, plan
+  local at, run, plan = 0, nil, nil
   local made = {
     kinds = "all",
     phases = {},
     expect = { safety = true, liveness = true },
     on_start = function(c)
-      plan = plan or begin_plan(c, where, declared)
-      plan.at = plan.at + 1
-      if plan.life then plan.life:note_leaders(c) end
-      run = course.begin(c, declared, plan.parts[plan.at], plan.survey)
+      at, plan = at + 1, plan or begin_plan(c, where, declared)
+      if plan.begin_part then plan:begin_part(c) end
+      run = course.begin(c, declared, plan.parts[at], plan.see ~= nil)
     end,
-    on_message = function(c, m) return course.handle_message(c, run, m) end,
+    on_message = function(c, m)
+      local verdict = course.handle_message(c, run, m)
+      if plan.see and not verdict then plan:see(c, m) end
+      return verdict
+    end,
     on_end = function(c)
       course.finish(c, run)
-      schedule.use "report"(c, run, plan)
-      if plan.parts[plan.at + 1] then
+      report_part(c, plan, run.faults)
+      if plan.parts[at + 1] then
         c:again()
       elseif run.is_written then
         check_fit(c, declared)

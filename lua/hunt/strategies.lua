@@ -2,7 +2,8 @@
 -- A strategy uses only the kinds of fault that the protocol and the cluster allow, and the hunt reports a strategy that
 -- can do nothing. A new strategy needs a `struct tc_adversary_class` with its name.
 
-local new_random, Draft, field_scan = schedule.use "random", schedule.use "draft", schedule.use "field_scan"
+local lists, form = require "lists", schedule.use "form"
+local new_random, Draft = schedule.use "random", schedule.use "draft"
 
 -- under one fault, unless its strategy says otherwise: little is new while the cluster just decides
 local DECISIONS_MAX = 6
@@ -126,21 +127,15 @@ strategies.stress = {
 
 ---@return Limit? limit nil if it misses none
 local function describe_limits(strategy, able, reasons)
-  local can, missing, parts = false, {}, {}
-  for _, kind in ipairs(strategy.needs) do
-    can = can or able[kind]
+  local can, parts = lists.any(strategy.needs, function(kind) return able[kind] end), {}
+  local _, by_reason = lists.group(
+    lists.join { strategy.needs, can and strategy.uses or {} },
+    function(kind) return not able[kind] and (reasons[kind] or "there is no such fault") or nil end
+  )
+  for why, names in pairs(by_reason) do
+    table.insert(parts, ("%s (%s)"):format(table.concat(names, ", "), why:gsub("%c", " ")))
   end
-  for _, list in ipairs { strategy.needs, can and strategy.uses or {} } do
-    for _, kind in ipairs(list) do
-      local why = not able[kind] and (reasons[kind] or "there is no such fault")
-      if why then missing[why] = missing[why] and missing[why] .. ", " .. kind or kind end
-    end
-  end
-  for why, names in pairs(missing) do
-    table.insert(parts, ("%s (%s)"):format(names, why:gsub("%c", " ")))
-  end
-  if #parts == 0 then return nil end
-  return { [can and "lacks" or "cannot"] = table.concat(parts, "; ") }
+  return parts[1] and { [can and "lacks" or "cannot"] = table.concat(parts, "; ") }
 end
 
 local function count_awaited(f)
@@ -174,7 +169,7 @@ local hunt = {}
 function hunt.list_able(c)
   local able, reasons = {}, {}
   for name, kind in pairs(Draft.kinds) do
-    able[name], reasons[name] = (kind.can or function() return true end)(c)
+    able[name], reasons[name] = form.can(c, kind)
     if kind.lies and c.f == 0 then
       able[name], reasons[name] = nil, "the cluster tolerates no traitor"
     end
@@ -183,18 +178,13 @@ function hunt.list_able(c)
 end
 
 ---@param c table the context
----@param draw Draw without runs
----@return table survey of survey.lua, and the number of pairs as `pairs_of`
 ---@return table<string, Limit> limits by strategy
-function hunt.survey(c, draw)
-  local able, reasons = hunt.list_able(c)
-  local d = Draft.new(c, new_random(0), able)
-  local survey, limits = schedule.use "survey".begin(d, draw), {}
+function hunt.list_limits(c)
+  local limits, able, reasons = {}, hunt.list_able(c)
   for name, strategy in pairs(strategies) do
     limits[name] = describe_limits(strategy, able, reasons)
   end
-  survey.pairs_of = schedule.use "pairs".list(d).count
-  return survey, limits
+  return limits
 end
 
 ---Draws the faults of one run.
@@ -205,13 +195,9 @@ end
 function hunt.draw(c, life, offered)
   local strategy = assert(strategies[offered.strategy], "unknown strategy")
   local d = Draft.new(c, new_random(offered.seed), life.able, life.traitor)
-  d.surveyed, d.life = life.draw.sent or {}, life
-  d.has_clients = offered.has_clients
-  d.cast.sent = field_scan.select_usual(d.surveyed)
-  local incident = strategies.operations.foresee(offered)
-  local is_planned = schedule.use "sides".add(d, offered)
-    or incident and strategies.operations.add(d, incident)
-    or strategy.plan and strategy.plan(d, offered.run)
+  d.life, d.has_clients = life, offered.has_clients
+  d.cast.sent = lists.filter(life.draw.sent or {}, function(entry) return not entry.setting end)
+  local is_planned = strategies.operations.add(d, offered) or strategy.plan and strategy.plan(d, offered.run)
   if not is_planned and strategy.vary and d:inherit(offered.parent or {}) then
     for _ = 1, d.r:pick { 1, 1, 2 } do
       strategy.vary(d)
@@ -219,7 +205,7 @@ function hunt.draw(c, life, offered)
   elseif not is_planned then
     strategy.draw(d, offered.run)
   end
-  if life.count > 0 then skip_idle_decisions(d.faults) end
+  if life.parts[1] then skip_idle_decisions(d.faults) end
   local is_flooding = c.gossips and not c.tracks_peers
   for _, f in ipairs(d.faults) do
     local kind = Draft.kinds[f[1]]

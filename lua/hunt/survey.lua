@@ -1,5 +1,5 @@
 -- A survey lists the types of message that replicas send, and their fields, for the field scan. A hunt makes one
--- without faults, and one with each of the settings, which bring about the messages of recoveries. Those list only what
+-- without faults, and one with each of its settings, which bring about the messages of recoveries. Those list only what
 -- the first has not seen, such as the certificate that a proposal carries after a view change.
 --
 -- A survey leaves out:
@@ -9,83 +9,40 @@
 --   - whatever exceeds TEXT_MAX bytes of names
 --   - fields that may name the sender of an unsigned message, such as `id`, since no lie changes those
 
-local fields = schedule.use "fields"
-
-local surveys = {}
+local lists = require "lists"
+local field_scan, fields, strategies = schedule.use "field_scan", schedule.use "fields", schedule.use "strategies"
 
 local LOOKS = 8 -- messages of a type whose fields are listed
 local KNOWN_LOOKS = 120 -- of a type that the first survey has seen, and that may have further fields now
 local RECEIVERS = 3 -- of a type
 local SENDERS = 8 -- likewise
 local TEXT_MAX = 12000 -- bytes of a survey's list, which each later run has to read
-local SLOTS_MAX = 4 -- that the last setting disturbs
-
-surveys.SORTS = { "list", "message", "number", "bytes", "boolean", "last" }
-
--- The votes of the last phase are lost, so the view changes while replicas hold a certificate. Where views restart with
--- each sequence number, this is repeated until each replica has led a later one.
-local function lose_commits(c, cast)
-  local faults = {}
-  for at = 0, not (cast.has.view_change and cast.phases[1]) and -1 or c.rounds and math.min(c.n, SLOTS_MAX) - 1 or 0 do
-    faults[#faults + 1] = {
-      "drop",
-      kind = "vote",
-      phase = cast.phases[#cast.phases],
-      at = { kind = "propose", decisions = at },
-      lasts = 3 * c.view_timeout,
-      ends = { kind = "view_change" },
-    }
-  end
-  return faults
-end
-
--- Each returns its faults, and the decisions within which its messages are sent. proxy/runner/sources/draws/draws.c
--- has their number.
----@type (fun(c: table, cast: Cast): table[], integer)[]
-surveys.SETTINGS = {
-  function(c) return { { "drop", from = "leader", lasts = 2.5 * c.view_timeout, ends = 2 } }, 4 end,
-  function(c) return { { "drop", to = c.n - 1, lasts = 1.5 * c.view_timeout, ends = 6 } }, 8 end,
-  function(c) return { { "kill", node = c.n - 1, lasts = 2 * c.view_timeout, ends = 4 } }, 6 end,
-  function(c, cast) return lose_commits(c, cast), c.rounds and SLOTS_MAX + 1 or 3 end,
-}
 
 ---A type of message as a survey saw it. The sorts of part ("number", "list", …) are keys, too, with their paths. "last"
 ---has the numbers and bytes in the last element of a list.
 ---@class SentType
 ---@field type string
----@field setting integer? of SETTINGS; nil: it is sent without faults
+---@field setting integer? of field_scan.SETTINGS; nil: it is sent without faults
 ---@field by integer? a sender that may be a traitor
 ---@field senders integer[] the first of all replicas that sent it
 ---@field to integer[] some of its receivers
 ---@field rotates boolean? several leaders sent it without any fault
 
----By type: the set of paths that the survey without faults has listed.
-local function list_known(sent)
-  local known = {}
-  for _, entry in ipairs(sent or {}) do
-    known[entry.type] = not entry.setting and {} or known[entry.type]
-    for _, sort in ipairs(not entry.setting and surveys.SORTS or {}) do
-      for _, path in ipairs(entry[sort] or {}) do
-        known[entry.type][path] = true
-      end
-    end
-  end
-  return known
-end
+---@class Survey: Plan
+local Survey = {}
+Survey.__index = Survey
 
----@param d Draft without faults
----@param draw Draw
----@return table survey for surveys.see and surveys.list; its `faults` are those of the run
-function surveys.begin(d, draw)
-  local faults = draw.setting and surveys.SETTINGS[draw.setting](d.c, d.cast) or {}
-  return {
-    setting = draw.setting,
-    fixed_powers = draw.fixed_powers,
-    rows = {},
-    looks = {},
-    known = list_known(draw.sent),
-    faults = faults[1] and d.able[faults[1][1]] and faults or {},
-  }
+---@param c table the context
+---@param draw Draw without runs
+---@return Survey
+function Survey.begin(c, draw)
+  local d = schedule.use "draft".new(c, schedule.use "random"(0), (strategies.list_able(c)))
+  local faults, known = draw.setting and field_scan.SETTINGS[draw.setting](c, d.cast) or {}, {}
+  for _, entry in ipairs(draw.sent or {}) do
+    if not entry.setting then known[entry.type] = lists.set(field_scan.list_paths(entry)) end
+  end
+  local parts = { faults[1] and d.able[faults[1][1]] and faults or {} }
+  return setmetatable({ parts = parts, draw = draw, draft = d, known = known, rows = {}, looks = {} }, Survey)
 end
 
 ---The parts of the message that are not among the known ones.
@@ -95,27 +52,21 @@ local function list_parts(c, m, known)
     local first, last = group[1], group[#group]
     if not known[first.path] and not first.path:find("^envelope%.") then
       table.insert(parts, first)
-      parts[#parts + 1] = last ~= first
-          and (last.type == "number" or last.type == "bytes")
-          and { path = last.path, type = "last" }
-        or nil
+      local is_plain = last.type == "number" or last.type == "bytes"
+      if last ~= first and is_plain then table.insert(parts, { path = last.path, type = "last" }) end
     end
   end
   return parts
 end
 
----@param c table
----@param survey table
----@param m Message that the setting lets pass
-function surveys.see(c, survey, m)
-  survey.has_clients = survey.has_clients or m.from >= c.n
+function Survey:see(c, m)
+  self.has_clients = self.has_clients or m.from >= c.n
   if m.from >= c.n or m.to >= c.n or c.gossips and not c.tracks_peers and m.decoded and m.origin == "relayed" then
     return
   end
-  local rows, known = survey.rows, survey.known[m.type]
-  survey.looks[m.type] = (survey.looks[m.type] or 0) + 1
-  local parts = survey.looks[m.type] <= (survey.setting and KNOWN_LOOKS or LOOKS) and list_parts(c, m, known or {})
-    or {}
+  local rows, known, looks = self.rows, self.known[m.type], (self.looks[m.type] or 0) + 1
+  self.looks[m.type] = looks
+  local parts = looks <= (self.draw.setting and KNOWN_LOOKS or LOOKS) and list_parts(c, m, known or {}) or {}
   if known and not parts[1] then return end
   local row = rows[m.type]
     or { type = m.type, is_leading = m.kind == "propose" or m.kind == "new_view", links = {}, paths = {} }
@@ -131,58 +82,34 @@ function surveys.see(c, survey, m)
   end
 end
 
----A life has one traitor, so types share a sender where they can.
-local function choose_sender(c, row, senders)
-  for _, list in ipairs { senders, c.replicas } do
-    for _, id in ipairs(list) do
-      if row.links[id] and c:traitor(id) == id then
-        senders[#senders + 1] = id
-        return id
-      end
-    end
-  end
-end
-
-local function describe_row(c, survey, row, senders)
-  local all = {}
-  for id in pairs(row.links) do
-    all[#all + 1] = #all < SENDERS and id or nil
-  end
-  local entry = {
-    type = row.type,
-    setting = survey.setting,
-    by = c.f > 0 and choose_sender(c, row, senders) or nil,
-    to = {},
-    senders = all,
-    rotates = row.is_leading and #all > 1 and not survey.setting or nil,
-  }
-  for _, id in ipairs(entry.by and c.replicas or {}) do
-    if row.links[entry.by][id] and #entry.to < RECEIVERS then table.insert(entry.to, id) end
-  end
+---A life has one traitor, so types share a sender where they can: `chosen` has those of the earlier types.
+local function describe_row(c, row, setting, chosen)
+  local entry = { type = row.type, setting = setting, senders = lists.first(lists.keys(row.links), SENDERS) }
+  local function may_betray(id) return c.f > 0 and row.links[id] and c:traitor(id) == id end
+  entry.by = lists.find(chosen, may_betray) or lists.find(c.replicas, may_betray)
+  entry.to = lists.first(lists.keys(row.links[entry.by] or {}), RECEIVERS)
+  entry.rotates = row.is_leading and #entry.senders > 1 and not setting or nil
+  chosen[#chosen + 1] = entry.by
   return entry
 end
 
----@param c table
----@param survey table
 ---@return SentType[] sent with as many paths as there is room for
 ---@return integer unlisted the number of types and paths that are left out
-function surveys.list(c, survey)
-  local sent, senders, room, unlisted = {}, {}, TEXT_MAX, #survey.rows
+function Survey:list_types(c)
+  local sent, chosen, room, unlisted = {}, {}, TEXT_MAX, #self.rows
   local function fits(text, more)
     room = room - #text - more
     return room >= 0 and not text:find('[%c"\\\128-\255]')
   end
-  for _, is_leading in ipairs { true, false } do -- few replicas lead
-    for _, row in ipairs(survey.rows) do
-      if row.is_leading == is_leading and fits(row.type, 220) then
-        table.insert(sent, describe_row(c, survey, row, senders))
-        unlisted = unlisted - 1 + (sent[#sent].by and #row.paths or 0)
-      end
+  for _, row in ipairs(lists.rank(self.rows, function(row) return row.is_leading and 1 or 0 end)) do -- few replicas lead
+    if fits(row.type, 220) then
+      table.insert(sent, describe_row(c, row, self.draw.setting, chosen))
+      unlisted = unlisted - 1 + (sent[#sent].by and #row.paths or 0)
     end
   end
   for depth = 1, TEXT_MAX // 20 do
     for _, entry in ipairs(sent) do
-      local part = entry.by and survey.rows[entry.type].paths[depth]
+      local part = entry.by and self.rows[entry.type].paths[depth]
       if part and fits(part.path, 4) then
         entry[part.type] = entry[part.type] or {}
         table.insert(entry[part.type], part.path)
@@ -193,4 +120,16 @@ function surveys.list(c, survey)
   return sent, unlisted
 end
 
-return surveys
+---Hands over what a hunt needs to know of the cluster. What cannot be varied is among the limits of swarm.
+function Survey:end_part(c, handed)
+  local limits = strategies.list_limits(c)
+  local setups, lacks = schedule.use "setups".list(c, self.draw.fixed_powers, self.has_clients)
+  handed.sent, handed.unlisted = self:list_types(c)
+  handed.pairs_of, handed.has_clients, handed.setups = #schedule.use "pairs".list(self.draft), self.has_clients, setups
+  limits.swarm = limits.swarm or {}
+  lacks[#lacks + 1] = limits.swarm.lacks
+  limits.swarm.lacks = table.concat(lacks, "; ")
+  return limits
+end
+
+return Survey

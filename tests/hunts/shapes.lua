@@ -67,7 +67,7 @@ function swarm.draw() end
 
 local function check_hunt(real, n, seed)
   local c, where = imagine(real, n), ("n = %d, seed %d"):format(n, seed)
-  local life = { able = kinds, draw = { seed = seed }, count = 0, cuts_power = false }
+  local life = { able = kinds, draw = { seed = seed }, parts = {}, cuts_power = false }
   had = {}
   for run = 0, RUNS - 1 do
     local offered =

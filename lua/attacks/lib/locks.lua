@@ -7,7 +7,7 @@
 -- Each group begins with the leader of its round, so the order of the leaders need not be known. Messages are chosen by
 -- their signer, so relayed copies are held too. No message is lost: all are delivered once the replicas have left round
 -- 1.
-local lists = require "lists"
+local lists, shape = require "lists", require "probes.lib.shape"
 
 local locks = {}
 
@@ -28,28 +28,13 @@ local PATIENCE = 8 -- view timeouts for two rounds, with their back-off
 ---@field due number? when the present try is given up; nil once all is over
 ---@field outcome string what was achieved, or what is missing
 
-local function list_phases(c)
-  local phases, is_listed = {}, {}
-  for _, row in ipairs(c.types) do
-    if row.kind == "vote" and not is_listed[row.phase] then
-      is_listed[row.phase], phases[#phases + 1] = true, row.phase
-    end
-  end
-  return c.rules and c.rules.phases or phases
-end
-
 ---@param c table the context
 ---@return boolean? can
 ---@return string? why not
 function locks.can(c)
-  local has = {}
-  for _, row in ipairs(c.types) do
-    has[row.kind == "vote" and row.phase or row.kind] = true
-  end
-  local is_like_ibft = (has.commit or c.rules and c.rules.preset == "ibft")
-    and c.rounds
-    and has.view_change
-    and #list_phases(c) == 2
+  local phases = shape.of(c).phases
+  local has_commit = lists.has(phases, "commit") or c.rules and c.rules.preset == "ibft"
+  local is_like_ibft = has_commit and c.rounds and shape.has_kind(c, "view_change") and #phases == 2
   if not is_like_ibft then return nil, "it needs rounds, view changes and two voting phases, as in IBFT" end
   if #c.groups > 1 then return nil, "the replicas form several groups" end
   if c.f == 0 then return nil, "the cluster tolerates no crash" end
@@ -57,15 +42,10 @@ function locks.can(c)
 end
 
 local function list_except(c, ...)
-  local rest = {}
-  for _, id in ipairs(c.replicas) do
-    local is_excepted = false
-    for _, set in ipairs { ... } do
-      is_excepted = is_excepted or set[id]
-    end
-    if not is_excepted then rest[#rest + 1] = id end
-  end
-  return rest
+  local sets = { ... }
+  return lists.filter(c.replicas, function(id)
+    return not lists.any(sets, function(set) return set[id] end)
+  end)
 end
 
 local function describe_group(s, round)
@@ -154,9 +134,8 @@ end
 ---@param c table the context
 ---@return Split
 function locks.begin(c)
-  local phases = list_phases(c)
   return {
-    phase = not c.rules and phases[1] == "commit" and "commit" or phases[2],
+    phase = shape.of(c).phases[2],
     tries = 0,
     due = c.now + PATIENCE * c.view_timeout,
     outcome = "no proposal with a round and a height was seen",

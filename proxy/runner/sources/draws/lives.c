@@ -35,7 +35,7 @@ struct life {
     uint64_t run;
     struct tc_outcome_mark from, to;
     bool is_last;   /* only the last run has findings, types and rules */
-    json_t *handed; /* its table, as lua/hunt/report.lua makes it; NULL: it has none */
+    json_t *handed; /* its table, as lua/hunt/schedule.lua makes it; NULL: it has none */
 };
 
 /* Takes over the reference. */
