@@ -1,5 +1,7 @@
 #include "plan.h"
 
+#include "proxy/runner/sources/outcome.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,20 +34,22 @@ static void mark_pairs(json_t *pairs, const json_t *cell, json_t *value)
     }
 }
 
-static void init_track(struct tc_cells_track *track)
+static struct tc_cells_track *add_track(struct tc_cells_plan *plan)
 {
-    *track = (struct tc_cells_track){.queue = json_array(), .pairs = json_object(), .outcomes = json_object()};
-    track->barred = json_pack("{s:{}, s:{}, s:{}}", "missed", "void", "stuck");
+    struct tc_cells_track *tracks = realloc(plan->tracks, (plan->track_count + 1) * sizeof *tracks);
+    if (!tracks)
+        return NULL;
+    plan->tracks = tracks;
+    tracks[plan->track_count] = (struct tc_cells_track){
+        .queue = json_array(), .pairs = json_object(), .outcomes = json_object(), .barred = json_object()};
+    return &tracks[plan->track_count++];
 }
 
 bool tc_cells_init(struct tc_cells_plan *plan, bool has_survey)
 {
-    *plan = (struct tc_cells_plan){.has_survey = has_survey, .cells = json_object(), .planned = json_object()};
-    plan->tracks = malloc(sizeof *plan->tracks);
-    if (!plan->tracks)
-        return false;
-    init_track(&plan->tracks[plan->track_count++]);
-    return json_array_append_new(plan->tracks->queue, json_pack("{s:s}", "name", has_survey ? "survey" : "all")) == 0;
+    *plan = (struct tc_cells_plan){.has_survey = has_survey, .cells = json_object()};
+    return add_track(plan) &&
+           json_array_append_new(plan->tracks->queue, json_pack("{s:s}", "name", has_survey ? "survey" : "all")) == 0;
 }
 
 void tc_cells_free(struct tc_cells_plan *plan)
@@ -58,7 +62,6 @@ void tc_cells_free(struct tc_cells_plan *plan)
     }
     free(plan->tracks);
     json_decref(plan->cells);
-    json_decref(plan->planned);
 }
 
 /* ---- choosing ---- */
@@ -112,9 +115,7 @@ static json_t *group_spoilers(const json_t *cells)
     size_t i;
     json_array_foreach(cells, i, item)
     {
-        if (!json_object_get(groups, get_like(item, "stuck")))
-            tc_json_set(groups, get_like(item, "stuck"), json_array());
-        json_array_append(json_object_get(groups, get_like(item, "stuck")), item);
+        json_array_append(tc_outcome_open(groups, get_like(item, "stuck"), json_array), item);
     }
     json_object_foreach(groups, like, item)
     {
@@ -140,16 +141,6 @@ static json_t *choose_cells(const struct tc_cells_plan *plan)
 }
 
 /* ---- cutting ---- */
-
-static struct tc_cells_track *add_track(struct tc_cells_plan *plan)
-{
-    struct tc_cells_track *tracks = realloc(plan->tracks, (plan->track_count + 1) * sizeof *tracks);
-    if (!tracks)
-        return NULL;
-    plan->tracks = tracks;
-    init_track(&tracks[plan->track_count]);
-    return &tracks[plan->track_count++];
-}
 
 static double find_batch_seconds(const struct tc_cells_plan *plan, const json_t *chosen)
 {
@@ -184,7 +175,7 @@ bool tc_cells_cut(struct tc_cells_plan *plan)
         seconds += tc_json_number(cell, "seconds");
         bytes += own_bytes;
         json_array_append(track->queue, cell);
-        tc_json_set(plan->planned, get_name(cell), json_true());
+        tc_json_set(cell, "is_planned", json_true());
         mark_pairs(track->pairs, cell, json_true());
     }
     for (i = 2; i < plan->track_count; i++) /* a pair belongs to the first track that has it */
@@ -222,58 +213,29 @@ bool tc_cells_write_next(const struct tc_cells_track *track, struct tc_buf *out)
 
 /* ---- settling ---- */
 
-static void bar_like(struct tc_cells_track *track, const json_t *cell, const char *outcome)
-{
-    if (*get_like(cell, outcome))
-        tc_json_set(json_object_get(track->barred, outcome), get_like(cell, outcome), json_true());
-}
-
 static bool is_barred(const struct tc_cells_track *track, const json_t *cell, const char *outcome)
 {
     return tc_json_has(json_object_get(track->barred, outcome), get_like(cell, outcome));
 }
 
-static void settle_done(struct tc_cells_track *track, const json_t *cell)
-{
-    track->done++;
-    mark_pairs(track->pairs, cell, NULL);
-}
-
-static void settle_missed(struct tc_cells_track *track, const json_t *cell)
-{
-    bar_like(track, cell, "missed");
-}
-
-static void settle_void(struct tc_cells_track *track, const json_t *cell)
-{
-    bar_like(track, cell, "void");
-}
-
-static void settle_stuck(struct tc_cells_track *track, const json_t *cell)
-{
-    track->spoiled++;
-    mark_pairs(track->pairs, cell, NULL);
-    bar_like(track, cell, "stuck");
-}
-
 /* Returns whether the outcome is news. A point that is tried again for another's sake may still spoil a cluster. */
 static bool settle_cell(const struct tc_cells_plan *plan, struct tc_cells_track *track, const json_t *report)
 {
-    static const struct {
-        const char *outcome;
-        void (*settle)(struct tc_cells_track *track, const json_t *cell);
-    } rows[] = {{"done", settle_done}, {"missed", settle_missed}, {"void", settle_void}, {"stuck", settle_stuck}};
-    const char *name = get_name(report);
-    const bool is_worse = tc_json_is(report, "outcome", "stuck") && !tc_json_is(track->outcomes, name, "stuck");
-    if (tc_json_has(track->outcomes, name) && !is_worse)
+    const char *name = get_name(report), *outcome = tc_json_string(report, "outcome");
+    const bool is_done = strcmp(outcome, "done") == 0, is_stuck = strcmp(outcome, "stuck") == 0;
+    json_t *cell = json_object_get(plan->cells, name);
+    if (is_stuck ? tc_json_is(track->outcomes, name, outcome) : tc_json_has(track->outcomes, name))
         return false;
-    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
-        if (tc_json_is(report, "outcome", rows[i].outcome)) {
-            tc_json_set(track->outcomes, name, json_string(rows[i].outcome));
-            rows[i].settle(track, json_object_get(plan->cells, name));
-            return true;
-        }
-    return false;
+    tc_json_set(track->outcomes, name, json_string(outcome));
+    track->done += is_done;
+    track->spoiled += is_stuck;
+    if (*get_like(cell, outcome))
+        tc_json_set(tc_outcome_open(track->barred, outcome, json_object), get_like(cell, outcome), json_true());
+    if (is_done || is_stuck) {
+        mark_pairs(track->pairs, cell, NULL);
+        json_object_set_new(cell, "is_tried", json_true());
+    }
+    return true;
 }
 
 static void take_offers(struct tc_cells_plan *plan, const json_t *offers)
@@ -323,7 +285,7 @@ static void add_alternatives(const struct tc_cells_plan *plan, struct tc_cells_t
         return;
     json_object_foreach(plan->cells, name, cell)
     {
-        if (!tc_json_has(plan->planned, name) && is_open(track, cell) && !is_barred(track, cell, "stuck"))
+        if (!tc_json_true(cell, "is_planned") && is_open(track, cell) && !is_barred(track, cell, "stuck"))
             json_array_append(candidates, cell);
     }
     cover_pairs(track->queue, candidates, track->pairs);
@@ -363,14 +325,6 @@ void tc_cells_settle(struct tc_cells_plan *plan, struct tc_cells_track *track, c
 
 /* ---- coverage ---- */
 
-static bool is_tried(const struct tc_cells_plan *plan, const char *name)
-{
-    for (size_t i = 0; i < plan->track_count; i++)
-        if (tc_json_is(plan->tracks[i].outcomes, name, "done") || tc_json_is(plan->tracks[i].outcomes, name, "stuck"))
-            return true;
-    return false;
-}
-
 json_t *tc_cells_count(const struct tc_cells_plan *plan, json_t *listed)
 {
     json_t *groups = json_object(), *pairs = json_object(), *item;
@@ -386,7 +340,7 @@ json_t *tc_cells_count(const struct tc_cells_plan *plan, json_t *listed)
     json_object_foreach(plan->cells, name, item)
     {
         json_t *tried = json_object_get(json_object_get(groups, tc_json_string(item, "group")), "tried");
-        if (!is_tried(plan, name))
+        if (!tc_json_true(item, "is_tried"))
             continue;
         mark_pairs(pairs, item, json_true());
         json_integer_set(tried, json_integer_value(tried) + 1);

@@ -37,8 +37,7 @@ struct tc_cells_track {
 /* Initialise with tc_cells_init. The tracks move only in tc_cells_cut. */
 struct tc_cells_plan {
     bool has_survey;      /* without one, the first track tries all that is offered, and stays the only one */
-    json_t *cells;        /* by their names */
-    json_t *planned;      /* as keys: the names in the plan's batches */
+    json_t *cells;        /* by their names. The plan marks them with `is_planned` and `is_tried` */
     double start_seconds; /* what a fresh cluster costs */
     struct tc_cells_track *tracks;
     size_t track_count;
