@@ -2,8 +2,9 @@
  * A block has one batch at a time, which hands its rest on to the next. So the lives do not depend on the jobs.
  *
  * Blocks count in the order of their numbers, and a block is planned when the one that is a window earlier has counted.
- * So what the search learns from earlier runs does not depend on which batch ends first. Batches do not depend on
- * --runs either, which only makes them hand back more. Runs beyond --runs still count if the ledger has them. */
+ * So what the search learns from earlier runs depends neither on the jobs nor on which batch ends first. Batches do not
+ * depend on --runs either, which only makes them hand back more. Runs beyond --runs still count if the ledger has them.
+ */
 #include "hunt.h"
 #include "sums.h"
 
@@ -16,7 +17,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WINDOW_MIN 16 /* blocks; more jobs widen the window */
+#define WINDOW_MIN 16 /* blocks */
+#define WINDOW_MAX 64 /* if they vary a corpus; else TC_QUEUE_JOBS_MAX */
 #define BLOCK_MIN  8  /* runs */
 
 struct tc_hunt_block {
@@ -28,9 +30,11 @@ struct tc_hunt_block {
     bool lacks_runs; /* a batch with a run below --runs was not made */
 };
 
-static uint32_t get_window(const struct tc_hunt *hunt)
+/* The window is half of the blocks so far. So a short hunt learns soon, and a long one keeps many jobs busy. */
+static uint64_t get_window(const struct tc_hunt *hunt)
 {
-    return hunt->campaign->jobs > WINDOW_MIN ? hunt->campaign->jobs : WINDOW_MIN;
+    const uint64_t half = hunt->planned / 2, most = tc_json_has(hunt->spec, "corpus") ? WINDOW_MAX : TC_QUEUE_JOBS_MAX;
+    return half < WINDOW_MIN ? WINDOW_MIN : half < most ? half : most;
 }
 
 /* ---- planning ---- */
@@ -128,6 +132,7 @@ static void add_block(struct tc_hunt *hunt, uint64_t size)
     tc_json_set(block->hints, "parents", pick_parents(hunt, runs));
     STAILQ_INSERT_TAIL(&hunt->blocks, block, link);
     hunt->block_count++;
+    hunt->planned++;
     add_runs(hunt, block, runs);
 }
 
@@ -174,7 +179,7 @@ bool tc_blocks_begin(struct tc_hunt *hunt, uint32_t shard)
     STAILQ_INIT(&hunt->blocks);
     json_object_clear(hunt->counted);
     hunt->shard = shard;
-    hunt->place = hunt->missed = 0;
+    hunt->place = hunt->planned = hunt->missed = 0;
     hunt->is_over = !tc_blocks_are_due(hunt, shard);
     fill_window(hunt);
     return hunt->block_count > 0 || hunt->is_measuring;

@@ -32,6 +32,7 @@ struct tc_hunt {
     /* The search of one shard. A merge makes one after the other. */
     uint32_t shard, merged;
     uint64_t place;               /* of the next block's first run, among the runs of the shard */
+    uint64_t planned;             /* blocks */
     json_t *counted;              /* its keys are the identities that count for --stop-after */
     uint32_t block_count, missed; /* `missed`: blocks in a row that were not made */
     bool is_over, is_measuring;
