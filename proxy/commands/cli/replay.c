@@ -370,7 +370,7 @@ static void make_shrunk_path(const char *path, char *out, size_t size)
 static int store_smallest_run(const char *path, struct tc_run_request request, const json_t *shrunk,
                               struct tc_run_result *result, struct tc_error *err)
 {
-    static char to[1100], from[PATH_MAX], repeat[TC_SHELL_LINE_MAX], whole[TC_SHELL_LINE_MAX], note[600];
+    static char to[1100], from[PATH_MAX], repeat[TC_SHELL_LINE_MAX], whole[TC_SHELL_LINE_MAX];
     make_shrunk_path(path, to, sizeof to);
     if (strcmp(to, path) == 0)
         return tc_error_set(err, TC_EUSAGE, "%s: the result would overwrite this file; rename it first", path);
@@ -381,22 +381,16 @@ static int store_smallest_run(const char *path, struct tc_run_request request, c
         return TC_EUSAGE;
     tc_shell_line(repeat, sizeof repeat, "replay", to);
     tc_shell_line(whole, sizeof whole, "replay", path);
-    tc_tape_write_note(shrunk, note, sizeof note);
-    const json_t *kept = json_object_get(shrunk, "kept");
     const int64_t tried = tc_json_integer(shrunk, "tried");
-    bool *left_out = tc_tape_list_left_out(request.replay, kept);
-    if (!left_out)
-        return tc_error_set(err, TC_EMEMORY, "no memory for a run");
-    request.left_out = left_out;
+    if (tc_tape_request_shrunk(&request, shrunk, err) < 0)
+        return TC_EMEMORY;
     request.repeat = repeat;
     request.repeats[0] = whole;
-    request.notes[0] = note;
     printf("shrunk    from %u faults to %zu in %" PRId64 " run%s%s: %s\n", request.replay->choice_count,
-           json_array_size(kept), tried, tried == 1 ? "" : "s",
+           json_array_size(json_object_get(shrunk, "kept")), tried, tried == 1 ? "" : "s",
            tc_json_true(shrunk, "minimal") ? "" : " (perhaps not minimal)", to);
     (void)fflush(stdout);
     const int status = tc_run(&request, result, err);
-    free(left_out);
     return status < 0 ? status : tc_triage_copy_recording(result->dir, to, err);
 }
 

@@ -6,12 +6,10 @@
 #include "proxy/base/shell.h"
 #include "proxy/run/repeat.h"
 #include "reports/findings/known.h"
-#include "reports/json.h"
+#include "reports/result_read.h"
 
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 /* Limits for shrinking further runs with the finding: their number, and the simulated events of finding and shrinking
  * them. */
@@ -142,28 +140,25 @@ static json_t *store_whole(const struct tc_job *job, struct tc_error *err)
 /* What shrinking has found out about the run stays in it. */
 static json_t *store_shrunk(const struct tc_attempt *attempt, struct tc_error *err)
 {
-    static char line[TC_SHELL_LINE_MAX], whole[TC_SHELL_LINE_MAX], note[600];
+    static char line[TC_SHELL_LINE_MAX], whole[TC_SHELL_LINE_MAX];
+    char dir[TC_SUBPATH_MAX];
     const struct tc_job *job = attempt->job;
     json_t *shrunk = json_object_get(attempt->result, "run");
     struct tc_run_request request;
     const int status = request_replay(job, attempt->attack, attempt->finding, &request, err);
     if (status <= 0)
         return status == 0 ? json_object() : NULL;
-    bool *left_out = tc_tape_list_left_out(request.replay, json_object_get(attempt->attack, "parts"));
-    if (!left_out) {
-        tc_error_set(err, TC_EMEMORY, "no memory for a run");
+    if (tc_tape_request_shrunk(&request, shrunk, err) < 0)
         return NULL;
-    }
     write_replay_line(job, "shrunk.jsonl", line);
     write_whole_line(job, whole);
-    tc_tape_write_note(shrunk, note, sizeof note);
-    request.left_out = left_out;
     request.command = request.repeat = line;
     request.repeats[0] = whole;
     request.repeats[1] = json_string_value(json_object_get(job->spec, "repeat"));
-    request.notes[request.notes[0] != NULL] = note;
     json_t *run = tc_triage_describe_run(tc_triage_store_run(request, job->dir, "shrunk", "shrunk.jsonl", err));
-    free(left_out);
+    snprintf(dir, sizeof dir, "%s/shrunk", job->dir);
+    json_auto_t *stored = tc_result_read(dir, &(struct tc_error){0});
+    tc_json_set_text(run, "first_bad", tc_json_string(json_object_get(stored, "first_bad_decision"), "text"));
     json_object_del(run, "traitors");
     json_object_update_missing(run, shrunk);
     tc_json_set_text(run, "command", whole);
@@ -199,16 +194,11 @@ static json_t *vary_attack(const json_t *spec, const json_t *attack, uint32_t nu
     return varied;
 }
 
-static size_t count_kept(const json_t *run)
-{
-    return json_array_size(json_object_get(run, "kept"));
-}
-
 /* A weaker adversary comes first, and then fewer decisions. */
 static bool is_better(const json_t *run, const json_t *best)
 {
     const size_t rank = tc_triage_rank_adversary(run), best_rank = tc_triage_rank_adversary(best);
-    return rank < best_rank || (rank == best_rank && count_kept(run) < count_kept(best));
+    return rank < best_rank || (rank == best_rank && tc_json_integer(run, "shrunk") < tc_json_integer(best, "shrunk"));
 }
 
 /* Shrinks the tape of the attack, and adopts it if it is the first or the better one. False: it has not the finding. */
@@ -242,7 +232,7 @@ static void shrink_attack(struct tc_shrinking *s)
         return;
     for (uint32_t number = 1, compared = 0; compared < OTHERS_MAX && events < OTHERS_EVENTS; number++) {
         const json_t *best = json_object_get(s->result, "run");
-        if (count_kept(best) <= TC_TAPE_READABLE || !tc_shrinking_can_go_on(s))
+        if (tc_json_integer(best, "shrunk") <= TC_TAPE_READABLE || !tc_shrinking_can_go_on(s))
             return;
         json_auto_t *other = vary_attack(s->job->spec, first, number);
         if (!tc_json_is(s->job->spec, "strategy", "performance"))

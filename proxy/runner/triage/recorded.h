@@ -7,9 +7,9 @@
  *   repeat         the line that repeats the hunt, for the report
  *
  * The attack is {seed, index}, where `index` is as in struct tc_trial_request. After shrinking it has the numbers of
- * the remaining decisions as `parts`, and its run has `traitors`, `first_bad` and `cause`, an enum tc_hunt_cause. Its
- * seed is another one if that gave a better attack. The other seeds, the controls and the live runs are runs of the
- * strategy or script itself.
+ * the remaining decisions as `parts`, and its run has `traitors` and `cause`, an enum tc_hunt_cause. The stored
+ * run adds `first_bad`. The seed is another one if that gave a better attack. The other seeds, the controls and the
+ * live runs are runs of the strategy or script itself.
  *
  * The stage repeat stores the whole run as full/ and decisions.jsonl, and the stage store the shrunk one as shrunk/ and
  * shrunk.jsonl. A live run has no recording, so set `shrink_runs` and `seeds` to 0 for it. Its files are in shrunk/. */

@@ -4,13 +4,11 @@
 
 #include "injectors/replay/sent.h"
 #include "oracles/judge/causes.h"
-#include "proxy/base/names.h"
 #include "proxy/base/net/loop.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/protocol/registry/registry.h"
 #include "reports/result/violations.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,9 +32,7 @@ struct shrinking {
     struct tc_replay *replay;
     struct tc_nodeset signed_for; /* by the whole tape */
     struct tc_sent sent;
-    uint64_t events;   /* of the last run */
-    uint64_t first_id; /* the lowest id of its decisions */
-    char first[240];   /* describes that decision; "": it had none */
+    uint64_t events; /* of the last run */
 };
 
 int tc_tape_open_trial(const struct tc_run_request *request, struct tc_trial **out, struct tc_error *err)
@@ -101,27 +97,6 @@ static void note_observation(void *self, const struct tc_observation *o)
     tc_sent_observe(&((struct shrinking *)self)->sent, o);
 }
 
-/* Describes the first decision, such as "replace pre-prepare 0→2 view 0 sequence 41". */
-static void note_decision(void *self, const struct tc_decision *d)
-{
-    struct shrinking *s = self;
-    char from[8], to[8];
-    TC_AUTO(tc_buf) text = {0};
-    if (s->first[0] && d->id > s->first_id)
-        return;
-    tc_buf_format(&text, "%s%s%s", tc_verb_name(d->verb), *d->type ? " " : "", d->type);
-    if (d->from != TC_NODE_NONE || d->to != TC_NODE_NONE)
-        tc_buf_format(&text, " %s→%s", tc_node_name(d->from, from), tc_node_name(d->to, to));
-    if (tc_action_has(d->verb, TC_ON_REPLICA) && d->node != TC_NODE_NONE)
-        tc_buf_format(&text, " %s", tc_node_name(d->node, from));
-    if (d->has_view)
-        tc_buf_format(&text, " view %" PRIu64, d->view);
-    if (d->has_sequence)
-        tc_buf_format(&text, " sequence %" PRIu64, d->sequence);
-    s->first_id = d->id;
-    snprintf(s->first, sizeof s->first, "%s", tc_buf_get(&text));
-}
-
 /* A run that ends with an error of the script does not show the finding, and neither does one that delivers a signed
  * message which its signer has not sent. */
 static int run_simulated(struct shrinking *s, const bool *left_out)
@@ -131,13 +106,12 @@ static int run_simulated(struct shrinking *s, const bool *left_out)
     struct tc_ledger ledger = {.traitors_max = allowed >= 0 ? (uint32_t)allowed : run->scenario->cluster.cluster.f,
                                .beyond_meant = true};
     struct tc_trial_result result;
-    s->first[0] = '\0';
     tc_sent_begin(&s->sent, &s->signed_for, !left_out);
     const struct tc_trial_request request = {.seed = run->seed,
                                              .index = run->header->index,
                                              .handler = tc_replay_begin(s->replay, left_out, &ledger),
                                              .ledger = &ledger,
-                                             .sink = {.self = s, .observe = note_observation, .decide = note_decision},
+                                             .sink = {.self = s, .observe = note_observation},
                                              .skips_hash = true};
     const int status = tc_trial_run(s->how->trial, &request, &result, &(struct tc_error){0});
     if (status == TC_EMEMORY || s->sent.full)
@@ -249,16 +223,10 @@ static json_t *describe_shrunk(const struct shrinking *s, const bool *left_out, 
     for (uint32_t i = 0; i < s->tape->choice_count; i++)
         if (!left_out[i])
             json_array_append_new(kept, json_integer(i));
-    const json_int_t first = json_integer_value(json_array_get(kept, 0)) + 1;
-    json_t *run = json_pack("{s:[O], s:o, s:b, s:i, s:o, s:i, s:i, s:b}", "findings", s->finding, "traitors",
-                            tc_json_nodes(&s->traitors), "forges", has_forgeries(s->tape, left_out), "cause",
-                            find_cause(s, left_out), "kept", kept, "decisions", (int)s->tape->choice_count, "tried",
-                            (int)result->tried, "minimal", result->minimal);
-    TC_AUTO(tc_buf) first_bad = {0};
-    if (s->first[0])
-        tc_buf_format(&first_bad, "#%lld: %s", (long long)first, s->first);
-    tc_json_set_text(run, "first_bad", tc_buf_get(&first_bad));
-    return run;
+    return json_pack("{s:[O], s:o, s:b, s:i, s:o, s:i, s:o, s:i, s:b}", "findings", s->finding, "traitors",
+                     tc_json_nodes(&s->traitors), "forges", has_forgeries(s->tape, left_out), "cause",
+                     find_cause(s, left_out), "kept", kept, "decisions", (int)s->tape->choice_count, "shrunk",
+                     tc_json_count(json_array_size(kept)), "tried", (int)result->tried, "minimal", result->minimal);
 }
 
 json_t *tc_tape_shrink(const struct tc_tape_shrinking *how, struct tc_error *err)
@@ -283,24 +251,20 @@ json_t *tc_tape_shrink(const struct tc_tape_shrinking *how, struct tc_error *err
     return run;
 }
 
-bool *tc_tape_list_left_out(const struct tc_tape *tape, const json_t *kept)
+int tc_tape_request_shrunk(struct tc_run_request *request, const json_t *run, struct tc_error *err)
 {
-    bool *left_out = calloc(tape->choice_count + (size_t)1, sizeof *left_out);
-    size_t at = 0;
-    for (uint32_t i = 0; left_out && i < tape->choice_count; i++) {
+    static struct tc_buf note;
+    static bool *left_out;
+    const json_t *kept = json_object_get(run, "kept");
+    const uint32_t count = request->replay->choice_count;
+    free(left_out);
+    request->left_out = left_out = calloc(count + (size_t)1, sizeof *left_out);
+    for (uint32_t i = 0, at = 0; left_out && i < count; i++) {
         left_out[i] = at == json_array_size(kept) || json_integer_value(json_array_get(kept, at)) != i;
         at += !left_out[i];
     }
-    return left_out;
-}
-
-void tc_tape_write_note(const json_t *run, char *note, size_t size)
-{
-    json_auto_t *violation = json_copy((json_t *)run);
-    TC_AUTO(tc_buf) text = {0};
-    tc_json_set(violation, "shrunk", tc_json_count(json_array_size(json_object_get(run, "kept"))));
-    tc_violation_add_cause(violation, &text);
-    if (tc_json_has(run, "first_bad"))
-        tc_buf_format(&text, "; first fault kept %s", tc_json_string(run, "first_bad"));
-    snprintf(note, size, "%s", tc_buf_get(&text));
+    tc_buf_free(&note);
+    tc_violation_add_cause(run, &note);
+    request->notes[request->notes[0] != NULL] = tc_buf_get(&note);
+    return left_out ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for a run");
 }

@@ -29,13 +29,12 @@ int tc_tape_open_trial(const struct tc_run_request *request, struct tc_trial **o
 json_t *tc_tape_list_findings(const struct tc_trial_result *result, const char *id);
 
 /* Returns the shrunk run as of triage.h, with the members of recorded.h and these: `kept`, the numbers of the remaining
- * decisions from 0 on; `decisions`, the number of all; `tried` and `minimal`. NULL: TC_ENOT_FOUND if the whole tape
- * does not show the finding; TC_EINTERRUPTED if not even that run has ended; errors of tc_run; TC_EMEMORY. */
+ * decisions from 0 on; `shrunk`, their count; `decisions`, that of all; `tried` and `minimal`. NULL: TC_ENOT_FOUND if
+ * the whole tape does not show the finding; TC_EINTERRUPTED if not even that run has ended; errors of tc_run;
+ * TC_EMEMORY. */
 json_t *tc_tape_shrink(const struct tc_tape_shrinking *how, struct tc_error *err);
 
-/* The request's `left_out` for such a list `kept`. The caller frees it. NULL: there is no memory. */
-bool *tc_tape_list_left_out(const struct tc_tape *tape, const json_t *kept);
-/* Writes the note of a shrunk run's report, with its cause and its first fault. */
-void tc_tape_write_note(const json_t *run, char *note, size_t size);
+/* Makes the request of the whole tape that of such a run, with a note on its cause, until the next call. TC_EMEMORY. */
+int tc_tape_request_shrunk(struct tc_run_request *request, const json_t *run, struct tc_error *err);
 
 #endif

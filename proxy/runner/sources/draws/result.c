@@ -76,7 +76,7 @@ static void add_examination(const struct tc_hunt *hunt, const json_t *examined, 
 {
     static const char *const rates[][2] = {
         {"confirmed", "confirmed"}, {"others", "seeds"}, {"honest", "control"}, {"live", "live"}};
-    static const char *const of_run[] = {"traitors", "cause", "decisions", "first_bad"};
+    static const char *const of_run[] = {"traitors", "cause", "decisions", "shrunk", "first_bad"};
     const json_t *triage = get(examined, "triage"), *run = get(triage, "run");
     const char *dir = tc_json_string(examined, "dir");
     json_object_set(v, "traitors", get(first, "traitors"));
@@ -89,7 +89,6 @@ static void add_examination(const struct tc_hunt *hunt, const json_t *examined, 
     json_object_set(v, "live_why", get(get(triage, "live"), "why"));
     json_object_set(v, "minimal", get(triage, "minimal"));
     tc_json_set(v, "stored", json_boolean(get(triage, "stored")));
-    tc_json_set(v, "shrunk", tc_json_count(json_array_size(get(run, "kept"))));
     tc_json_set(v, "dir",
                 hunt->campaign->is_merge || !*dir ? tc_json_text(dir) : json_sprintf("found/%s", basename(dir)));
     if (tc_json_true(hunt->spec, "by_schedules"))
