@@ -3,17 +3,17 @@
  *
  *   findings, verdict   as tc_found_write makes them, sorted; a word of enum tc_row_verdict, or "interrupted"
  *   accept              the command line that writes what is new into the user's files
- *   questions_total, questions_skipped   of all probes
  *   cases               the worst first. Each has `name`, `verdict`, `protocol`, `world`, `file` (of its scenario),
- *                       `need` (why it is not tested), `provided` (which of turncoat's own replicas it has), `remarks`
- *                       and `results`. The name of a case that runs a finding's file begins with TC_FOUND_CASE.
+ *                       `need` (why it is not tested), `remarks` and `results`. The name of a case that runs a
+ * finding's file begins with TC_FOUND_CASE. The remark on turncoat's own replicas has its text as `name`.
  *   cases[].results     its runs. Each has `verdict`, `seed`, `seconds`, `directory` and `repeat`, and may have
  *                       `repeated` (a later run has replaced it), `other` (it is of the base build), `id`, `finding`
  *                       (an oracle or metric), `text`, `because`, `first_bad`, `nearest`, `file` (of evidence), `step`,
  *                       `map` and `map_line` (of a change), `replica_names`, and what tc_result_store_summary adds. */
 #include "view.h"
 
-#include <string.h>
+#include "proxy/base/words.h"
+#include "reports/json_items.h"
 
 #define NAMES_SHOWN  4u
 #define FAILED_SHOWN 50u  /* cases that the page has in full; its table has the others, too */
@@ -39,55 +39,43 @@ static void list_findings(const json_t *result, const char *dir, struct tc_found
     tc_found_read(json_object_get(result, "findings"), list);
 }
 
-static bool is_of_finding(const json_t *c)
+/* The cases with this verdict, without those of findings. Released by the caller. */
+static json_t *list_cases(const json_t *result, enum tc_row_verdict verdict)
 {
-    return strncmp(tc_json_string(c, "name"), TC_FOUND_CASE, strlen(TC_FOUND_CASE)) == 0;
+    json_t *cases = json_array();
+    TC_JSON_EACH (c, json_object_get(result, "cases"))
+        if (tc_row_verdict(c) == verdict && !tc_has_prefix(tc_json_string(c, "name"), TC_FOUND_CASE))
+            json_array_append(cases, c);
+    return cases;
 }
 
-/* The set of the names of the cases with this verdict. Released by the caller. */
-static json_t *list_names(const json_t *cases, enum tc_row_verdict verdict, bool with_findings)
+/* Adds the names of cases or remarks. Each is quoted, since many are ordinary words. */
+static void add_names(const json_t *items, struct tc_buf *out)
 {
-    json_t *names = json_object();
-    for (size_t i = 0; i < json_array_size(cases); i++) {
-        const json_t *c = json_array_get(cases, i);
-        if (tc_row_verdict(c) == verdict && (with_findings || !is_of_finding(c)))
-            tc_set_add(names, tc_json_string(c, "name"), NULL);
-    }
-    return names;
-}
-
-/* Each name is quoted, since many are ordinary words. */
-static void add_names(json_t *names, struct tc_buf *out)
-{
+    json_auto_t *names = json_object();
+    TC_JSON_EACH (item, items)
+        tc_set_add(names, tc_json_string(item, "name"), NULL);
     tc_set_add_keys(names, NAMES_SHOWN - (json_object_size(names) > NAMES_SHOWN), true, out);
 }
 
-/* Adds an entry about these cases, if there are any, and releases the set. */
-static void add_cases(const char *before, json_t *names, const char *after, struct tc_buf *out)
+static void add_cases(const char *before, const json_t *cases, const char *after, struct tc_buf *out)
 {
-    if (json_object_size(names) > 0) {
-        tc_buf_format(tc_summary_entry(out), "%sthe case%s ", before, json_object_size(names) == 1 ? "" : "s");
-        add_names(names, out);
-        tc_buf_add(out, after);
-    }
-    json_decref(names);
+    tc_buf_format(out, "%sthe case%s ", before, json_array_size(cases) == 1 ? "" : "s");
+    add_names(cases, out);
+    tc_buf_add(out, after);
 }
 
 /* ---- failures that are no listed findings ---- */
 
-static int rank_run(const json_t *run)
-{
-    return tc_row_is_change(run) ? TC_ROW_VERDICTS : (int)tc_row_verdict(run);
-}
-
-/* The worst run of the case that the list does not fully explain, such as one with an error or a change; or NULL. */
+/* The worst run of the case that the list does not fully explain, such as one with a change or an error; or NULL. */
 static const json_t *find_unlisted(const struct tc_summary *s, const json_t *c)
 {
     const json_t *runs = json_object_get(c, "results"), *worst = NULL;
-    for (size_t i = 0; i < json_array_size(runs); i++) {
-        const json_t *run = json_array_get(runs, i);
-        const bool is_explained = tc_row_is_listed(&s->findings, run) && !tc_row_is_change(run);
-        if (tc_row_fails(run) && !is_explained && (!worst || rank_run(run) > rank_run(worst)))
+    TC_JSON_EACH (run, runs) {
+        if (tc_row_is_change(run))
+            return run;
+        if (tc_row_fails(run) && !tc_row_is_listed(&s->findings, run) &&
+            (!worst || tc_row_verdict(run) > tc_row_verdict(worst)))
             worst = run;
     }
     return json_array_size(runs) == 0 && tc_row_fails(c) ? c : worst;
@@ -99,41 +87,18 @@ static const char *get_headline(const json_t *run)
     return own ? tc_json_string(own, "headline") : plain_texts[tc_row_verdict(run)].headline;
 }
 
-/* The set of the reasons for such failures, each with its cases. Released by the caller. */
-static json_t *group_cases(const struct tc_summary *s, const json_t *cases)
-{
-    json_t *groups = json_object();
-    for (size_t i = 0; i < json_array_size(cases); i++) {
-        const json_t *run = find_unlisted(s, json_array_get(cases, i));
-        TC_AUTO(tc_buf) key = {0};
-        if (!run)
-            continue;
-        const char *reason = tc_row_verdict(run) == TC_ROW_ERROR ? tc_json_string(run, "text") : get_headline(run);
-        tc_buf_format(&key, "%s %s %s", tc_json_string(run, "verdict"), tc_json_string(run, "finding"),
-                      tc_row_is_change(run) ? tc_json_string(run, "changed") : reason);
-        tc_set_add(groups, tc_buf_get(&key), json_array_get(cases, i));
-    }
-    return groups;
-}
-
-static void add_worst(struct tc_summary *s, const json_t *run, const char *name, json_t *names)
+static void add_worst(struct tc_summary *s, const json_t *run, const char *name)
 {
     const json_t *own = tc_row_summary(run);
     const char *happened = own ? tc_json_string(own, "happened") : tc_json_string(run, "text");
+    const bool has_finding = !own && tc_json_has(run, "finding") && !tc_json_is(run, "finding", name);
+    if (s->outcome != TC_SUMMARY_INTERRUPTED || tc_row_outcome(run) == TC_SUMMARY_FAILED)
+        s->outcome = tc_row_outcome(run);
     tc_names_apply(tc_names_of(run), get_headline(run), &s->headline);
-    tc_buf_format(&s->happened, "In the case \"%s\"", name);
-    json_object_del(names, name);
-    if (json_object_size(names) > 0) {
-        tc_buf_add(&s->happened, " (and likewise in ");
-        add_names(names, &s->happened);
-        tc_buf_add(&s->happened, ")");
-    }
-    if (!own && tc_json_has(run, "finding") && !tc_json_is(run, "finding", name))
-        tc_buf_format(&s->happened, ", %s", tc_json_string(run, "finding"));
-    tc_buf_add(&s->happened, *happened ? ": " : ".");
+    if (*happened || !tc_json_has(run, "map")) /* the map's name says which case it is */
+        tc_buf_format(&s->happened, "In the case \"%s\"%s%s%s", name, has_finding ? ", " : "",
+                      has_finding ? tc_json_string(run, "finding") : "", *happened ? ": " : ".");
     tc_names_apply(tc_names_of(run), happened, &s->happened);
-    if (tc_json_has(run, "map") && !*happened && json_object_size(names) == 0)
-        tc_buf_free(&s->happened); /* the map's name says which case it is */
     tc_buf_add(&s->nearest, tc_json_string(own, "nearest"));
     tc_buf_add(&s->means, tc_json_string(own, "means"));
     tc_buf_add(&s->check, own ? tc_json_string(own, "check") : plain_texts[tc_row_verdict(run)].check);
@@ -141,205 +106,171 @@ static void add_worst(struct tc_summary *s, const json_t *run, const char *name,
         tc_buf_add(&s->repeat, tc_json_string(run, "repeat"));
 }
 
-static void add_further(struct tc_summary *s, const json_t *run, json_t *names)
+/* These cases have failed for one reason. Below the list of findings, a change needs its headline only if it has no row
+ * there. */
+static void add_group(struct tc_summary *s, json_t *cases)
 {
-    const enum tc_summary_outcome outcome = tc_row_outcome(run);
-    const bool fits_label = outcome == (s->outcome == TC_SUMMARY_INCONCLUSIVE ? s->outcome : TC_SUMMARY_FAILED);
+    const json_t *run = find_unlisted(s, json_array_get(cases, 0));
+    const bool leads = s->headline.len == 0, is_change = tc_row_is_change(run) && s->changed.len == 0;
+    bool is_told = leads;
+    for (uint32_t i = 0; i < s->findings.count; i++)
+        is_told |= tc_found_is_change(&s->findings.items[i]);
+    if (leads)
+        add_worst(s, run, tc_json_string(json_array_get(cases, 0), "name"));
+    if (is_change) {
+        tc_buf_format(&s->changed, "%s%s%s", is_told ? "" : get_headline(run), is_told ? "" : ". ",
+                      tc_json_string(run, "changed"));
+        tc_buf_add(&s->intended, tc_json_string(run, "update"));
+    }
+    if (leads || is_change)
+        json_array_remove(cases, 0);
+    if (json_array_size(cases) == 0)
+        return;
+    run = find_unlisted(s, json_array_get(cases, 0));
+    const bool fits_label =
+        tc_row_outcome(run) == (s->outcome == TC_SUMMARY_INCONCLUSIVE ? s->outcome : TC_SUMMARY_FAILED);
     const bool has_only_text = !tc_row_summary(run) && tc_json_has(run, "text");
     struct tc_buf *out = tc_summary_entry(fits_label ? &s->also : &s->notes);
-    add_names(names, out);
+    add_names(cases, out);
     if (!fits_label)
-        tc_buf_format(out, " (%s)", tc_summary_word(outcome));
+        tc_buf_format(out, " (%s)", tc_summary_word(tc_row_outcome(run)));
     tc_buf_add(out, ": ");
     tc_names_apply(tc_names_of(run), has_only_text ? tc_json_string(run, "text") : get_headline(run), out);
 }
 
-/* Below the list of findings, a change needs its headline only if it has no row there. */
-static void add_change(struct tc_summary *s, const json_t *run, bool is_told)
-{
-    for (uint32_t i = 0; i < s->findings.count; i++)
-        is_told |= tc_found_is_change(&s->findings.items[i]);
-    if (!is_told)
-        tc_buf_format(&s->changed, "%s. ", get_headline(run));
-    tc_buf_add(&s->changed, tc_json_string(run, "changed"));
-    tc_buf_add(&s->intended, tc_json_string(run, "update"));
-}
-
-static void add_group(struct tc_summary *s, const json_t *cases)
-{
-    const json_t *first = json_array_get(cases, 0), *run = find_unlisted(s, first);
-    const bool leads = s->headline.len == 0;
-    json_auto_t *names = json_object();
-    for (size_t i = 0; i < json_array_size(cases); i++)
-        tc_set_add(names, tc_json_string(json_array_get(cases, i), "name"), NULL);
-    if (leads && (s->outcome != TC_SUMMARY_INTERRUPTED || tc_row_outcome(run) == TC_SUMMARY_FAILED))
-        s->outcome = tc_row_outcome(run);
-    if (leads)
-        add_worst(s, run, tc_json_string(first, "name"), names);
-    if (tc_row_is_change(run) && s->changed.len == 0)
-        add_change(s, run, leads);
-    else if (!leads)
-        add_further(s, run, names);
-}
-
-/* Copies one of the texts of the worst run's own summary. */
-static void add_worst_text(const json_t *result, const struct tc_summary *s, const char *key, struct tc_buf *out)
-{
-    const json_t *run = tc_row_decisive(result, json_array_get(json_object_get(result, "cases"), 0));
-    if (tc_json_has(tc_row_summary(run), key) && tc_row_outcome(run) == s->outcome)
-        tc_names_apply(tc_names_of(run), tc_json_string(tc_row_summary(run), key), tc_summary_entry(out));
-}
-
-/* The headline counts the findings, unless none of them was seen and something else fails the gate. */
+/* The headline counts the findings, unless none of them was seen and something else fails the gate. A note of the worst
+ * run may cast doubt on its finding. */
 static void add_failures(struct tc_summary *s, const json_t *result)
 {
-    json_auto_t *groups = group_cases(s, json_object_get(result, "cases"));
+    const json_t *cases = json_object_get(result, "cases"), *worst = tc_row_decisive(result, json_array_get(cases, 0));
+    json_auto_t *groups = json_object();
+    TC_JSON_EACH (c, cases) {
+        const json_t *run = find_unlisted(s, c);
+        const char *reason = tc_row_verdict(run) == TC_ROW_ERROR ? tc_json_string(run, "text") : get_headline(run);
+        TC_AUTO(tc_buf) key = {0};
+        tc_buf_format(&key, "%s %s %s", tc_json_string(run, "verdict"), tc_json_string(run, "finding"),
+                      tc_row_is_change(run) ? tc_json_string(run, "changed") : reason);
+        if (run)
+            tc_set_add(groups, tc_buf_get(&key), c);
+    }
     s->is_count = tc_found_gravest(&s->findings) || json_object_size(groups) == 0;
     if (s->is_count)
         tc_found_count(&s->findings, &s->headline);
     if (tc_found_gravest(&s->findings))
         s->outcome = TC_SUMMARY_FAILED;
-    for (void *at = json_object_iter(groups); at; at = json_object_iter_next(groups, at))
-        add_group(s, json_object_iter_value(at));
-    add_worst_text(result, s, "also", &s->also);
+    TC_JSON_KEYS (key, groups)
+        add_group(s, json_object_get(groups, key));
+    const json_t *own = tc_row_outcome(worst) == s->outcome ? tc_row_summary(worst) : NULL;
+    if (tc_json_has(own, "also"))
+        tc_names_apply(tc_names_of(worst), tc_json_string(own, "also"), tc_summary_entry(&s->also));
+    if (tc_json_has(own, "notes") && s->outcome == TC_SUMMARY_FAILED)
+        tc_names_apply(tc_names_of(worst), tc_json_string(own, "notes"), tc_summary_entry(&s->notes));
 }
 
 /* ---- a pass, and what any verdict leaves out ---- */
 
-/* The set of one member of the cases' remarks of this kind, each with the names of its cases. Released by the caller.
- */
-static json_t *collect_remarks(const json_t *cases, const char *kind, const char *key)
-{
-    json_t *set = json_object();
-    for (size_t i = 0; i < json_array_size(cases); i++) {
-        const json_t *c = json_array_get(cases, i), *remarks = json_object_get(c, "remarks");
-        for (size_t k = 0; k < json_array_size(remarks); k++)
-            if (tc_json_is(json_array_get(remarks, k), "kind", kind))
-                tc_set_add(set, tc_json_string(json_array_get(remarks, k), key), json_object_get(c, "name"));
-    }
-    return set;
-}
-
-/* A list of names as a set, which the caller releases. */
-static json_t *make_set(const json_t *names)
-{
-    json_t *set = json_object();
-    for (size_t i = 0; i < json_array_size(names); i++)
-        if (json_is_string(json_array_get(names, i)))
-            tc_set_add(set, json_string_value(json_array_get(names, i)), NULL);
-    return set;
-}
-
-/* The set of the cases that have a remark of this kind. Released by the caller. */
-static json_t *list_remarked(const json_t *cases, const char *kind)
-{
-    json_auto_t *all = collect_remarks(cases, kind, "kind");
-    return make_set(json_object_get(all, kind));
-}
-
-/* A pass of turncoat's own replicas must not be taken for a pass of the user's program. */
-static void add_provided(struct tc_summary *s, const json_t *cases)
-{
-    json_auto_t *subjects = json_object();
-    size_t count = 0;
-    for (size_t i = 0; i < json_array_size(cases); i++) {
-        const json_t *c = json_array_get(cases, i);
-        count += !is_of_finding(c);
-        if (tc_json_has(c, "provided"))
-            tc_set_add(subjects, tc_json_string(c, "provided"), json_object_get(c, "name"));
-    }
-    void *first = json_object_iter(subjects);
-    TC_AUTO(tc_buf) rest = {0};
-    if (!first)
-        return;
-    tc_buf_format(&rest, ", the gate tested %s.", json_object_iter_key(first));
-    if (json_array_size(json_object_iter_value(first)) == count)
-        tc_buf_format(tc_summary_entry(&s->notes), "The gate tested %s.", json_object_iter_key(first));
-    else
-        add_cases("In ", make_set(json_object_iter_value(first)), tc_buf_get(&rest), &s->notes);
-}
-
+/* A waived violation is no pass of the replicas. */
 static void add_pass(struct tc_summary *s, const json_t *result)
 {
     const json_t *cases = json_object_get(result, "cases");
-    json_auto_t *set_aside = list_remarked(cases, TC_REMARK_SET_ASIDE);
-    json_t *passed = list_names(cases, TC_ROW_PASSED, false);
+    json_auto_t *passed = list_cases(result, TC_ROW_PASSED);
+    bool has_excuse = tc_json_find(cases, "verdict", "quarantined");
+    TC_JSON_EACH (c, cases)
+        has_excuse |= tc_json_find(json_object_get(c, "remarks"), "kind", TC_REMARK_SET_ASIDE) != NULL;
     s->is_count = s->findings.count > 0;
     if (s->is_count)
         tc_found_count(&s->findings, &s->headline);
-    else if (tc_json_find(cases, "verdict", "quarantined") || json_object_size(set_aside) > 0)
+    else if (has_excuse)
         tc_buf_add(&s->headline, "nothing failed, apart from what is waived or in quarantine");
     else
         tc_buf_format(&s->headline, "the replicas behaved as expected in every %scase of the suite %s",
                       tc_json_find(cases, "verdict", "not tested") ? "tested " : "", tc_json_string(result, "name"));
-    /* A waived violation is no pass of the replicas. */
-    for (const struct tc_found *found = s->findings.items; found && found < s->findings.items + s->findings.count;
-         found++)
-        for (size_t i = 0; found->state == TC_FOUND_WAIVED && i < json_array_size(found->cases); i++)
-            json_object_del(passed, json_string_value(json_array_get(found->cases, i)));
-    add_cases("The replicas passed ", passed, ".", &s->happened);
-    add_provided(s, cases);
+    for (uint32_t i = 0; i < s->findings.count; i++)
+        for (size_t k = json_array_size(passed); s->findings.items[i].state == TC_FOUND_WAIVED && k-- > 0;)
+            if (tc_found_has_case(&s->findings.items[i], tc_json_string(json_array_get(passed, k), "name")))
+                json_array_remove(passed, k);
+    if (json_array_size(passed) > 0)
+        add_cases("The replicas passed ", passed, ".", &s->happened);
 }
 
-static void add_waivers(const json_t *cases, const char *kind, const char *before, struct tc_buf *out)
-{
-    json_auto_t *names = collect_remarks(cases, kind, "name");
-    if (json_object_size(names) == 0)
-        return;
-    tc_buf_add(tc_summary_entry(out), before);
-    add_names(names, out);
-    tc_buf_add(out, ".");
-}
+/* What a summary says of the cases' remarks of one kind. */
+struct caveat {
+    const char *kind;
+    enum {
+        TEXTS,   /* an entry for each text */
+        PARTS,   /* an entry for each name, with its cases */
+        NAMES,   /* one entry with all names */
+        CASES,   /* one entry with all cases */
+        UNNAMED, /* the same for the remarks without a name */
+    } form;
+    const char *before, *after;
+    struct tc_buf *out; /* NULL: it says nothing */
+};
 
-static void add_untested(struct tc_summary *s, const json_t *result)
+static void add_caveat(const json_t *cases, struct caveat caveat)
 {
-    const json_t *cases = json_object_get(result, "cases");
-    const long long skipped = tc_json_integer(result, "questions_skipped");
-    json_auto_t *gaps = collect_remarks(cases, TC_REMARK_GAP, "name");
-    if (skipped > 0)
-        tc_buf_format(tc_summary_entry(&s->untested), "%lld of %lld questions %s skipped (--verbose says which)",
-                      skipped, (long long)tc_json_integer(result, "questions_total"), skipped == 1 ? "was" : "were");
-    add_cases("all or part of ", make_set(json_object_get(gaps, "")), " (--verbose says why)", &s->untested);
-    add_cases("all or part of the comparison with the baseline in ", list_remarked(cases, TC_REMARK_UNCOMPARED), "",
-              &s->untested);
-    tc_untested_summarise(result, s);
-    json_object_del(gaps, "");
-    for (void *at = json_object_iter(gaps); at && s->outcome != TC_SUMMARY_FAILED;
-         at = json_object_iter_next(gaps, at)) {
-        TC_AUTO(tc_buf) name = {0};
-        tc_buf_format(&name, "%s, in ", json_object_iter_key(at));
-        add_cases(tc_buf_get(&name), make_set(json_object_iter_value(at)), "", &s->untested);
+    json_auto_t *entries = json_object();
+    TC_JSON_EACH (c, caveat.out ? cases : NULL)
+        TC_JSON_EACH (remark, json_object_get(c, "remarks")) {
+            const char *name = tc_json_string(remark, "name");
+            const char *key = caveat.form == TEXTS ? tc_json_string(remark, "text") : caveat.form == PARTS ? name : "";
+            const json_t *listed = json_object_get(entries, key);
+            const bool fits = caveat.form == PARTS ? *name : caveat.form != UNNAMED || !*name;
+            if (tc_json_is(remark, "kind", caveat.kind) && fits &&
+                json_array_get(listed, json_array_size(listed) - 1) != c)
+                tc_set_add(entries, key, caveat.form == NAMES ? remark : c);
+        }
+    TC_JSON_KEYS (key, entries) {
+        const json_t *listed = json_object_get(entries, key);
+        tc_buf_format(tc_summary_entry(caveat.out), "%s%s", caveat.before, key);
+        if (caveat.form == NAMES)
+            add_names(listed, caveat.out);
+        else if (caveat.form != TEXTS && (caveat.form != PARTS || json_array_size(listed) < json_array_size(cases)))
+            add_cases(caveat.form == PARTS ? ", in " : "", listed, "", caveat.out);
+        tc_buf_add(caveat.out, caveat.after);
     }
 }
 
-static void copy_remarks(const json_t *cases, const char *kind, struct tc_buf *out)
+/* A pass of turncoat's own replicas must not be taken for a pass of the user's program. */
+static void add_caveats(struct tc_summary *s, const json_t *cases)
 {
-    json_auto_t *texts = collect_remarks(cases, kind, "text");
-    for (void *at = json_object_iter(texts); at; at = json_object_iter_next(texts, at))
-        if (!strstr(tc_buf_get(out), json_object_iter_key(at)))
-            tc_buf_add(tc_summary_entry(out), json_object_iter_key(at));
+    const bool has_passed = s->outcome == TC_SUMMARY_PASSED;
+    const struct caveat caveats[] = {
+        {TC_REMARK_REPLICAS, PARTS, "The gate tested ", ".", has_passed ? &s->notes : NULL},
+        {TC_REMARK_RECORDED, TEXTS, "", "", has_passed ? &s->check : &s->notices},
+        {TC_REMARK_SET_ASIDE, NAMES, "Failed, but waived: ", ".", &s->notes},
+        {TC_REMARK_WAIVED, NAMES, "Waived: ", ".", &s->notes},
+        {TC_REMARK_UNSTEADY, CASES, "The same seed may give a different run in ", ".", &s->notes},
+        {TC_REMARK_GAP, UNNAMED, "all or part of ", " (--verbose says why)", &s->untested},
+        {TC_REMARK_UNCOMPARED, CASES, "all or part of the comparison with the baseline in ", "", &s->untested},
+        {TC_REMARK_WARNING, TEXTS, "", "", &s->warnings},
+        {TC_REMARK_MAP, TEXTS, "", "", &s->notes},
+    };
+    for (size_t i = 0; i < sizeof caveats / sizeof *caveats; i++)
+        add_caveat(cases, caveats[i]);
 }
 
 /* The notes of runs are long, and most are the same in every case. A case is left out if its notes are shown. */
 static void add_noted_cases(struct tc_summary *s, const json_t *cases)
 {
-    json_t *names = json_object();
-    for (size_t i = 0; i < json_array_size(cases); i++) {
-        const json_t *runs = json_object_get(json_array_get(cases, i), "results");
-        for (size_t k = 0; k < json_array_size(runs); k++) {
-            const json_t *run = json_array_get(runs, k);
+    json_auto_t *noted = json_array();
+    TC_JSON_EACH (c, cases)
+        TC_JSON_EACH (run, json_object_get(c, "results")) {
             const char *notes = tc_json_string(json_object_get(run, "summary"), "notes");
             const bool is_shown = strstr(tc_buf_get(&s->notes), notes) || strstr(tc_buf_get(&s->notices), notes);
-            if (!is_shown && !tc_json_true(run, "other") && !tc_json_true(run, "repeated"))
-                tc_set_add(names, tc_json_string(json_array_get(cases, i), "name"), NULL);
+            if (!is_shown && !tc_json_true(run, "other") && !tc_json_true(run, "repeated")) {
+                json_array_append(noted, c);
+                break;
+            }
         }
-    }
-    add_cases("See the reports for notes on ", names, ".", &s->notes);
+    if (json_array_size(noted) > 0)
+        add_cases("See the reports for notes on ", noted, ".", tc_summary_entry(&s->notes));
 }
 
 static void summarise(const json_t *result, const char *dir, struct tc_summary *s)
 {
-    const json_t *cases = json_object_get(result, "cases"), *notes = json_object_get(result, "notes");
+    const json_t *cases = json_object_get(result, "cases");
+    json_auto_t *held = list_cases(result, TC_ROW_QUARANTINED);
     s->view = (struct tc_found_view){.has_states = true, .page_dir = dir};
     tc_buf_add(&s->accept, tc_json_string(result, "accept"));
     if (s->outcome == TC_SUMMARY_PASSED) {
@@ -352,23 +283,17 @@ static void summarise(const json_t *result, const char *dir, struct tc_summary *
     } else {
         tc_buf_add(&s->headline, "no case has failed, but the gate has not made all its runs");
     }
-    copy_remarks(cases, TC_REMARK_RECORDED, s->outcome == TC_SUMMARY_PASSED ? &s->check : &s->notices);
-    add_cases("Failed, but in quarantine: ", list_names(cases, TC_ROW_QUARANTINED, false), ".", &s->notes);
-    add_waivers(cases, TC_REMARK_SET_ASIDE, "Failed, but waived: ", &s->notes);
-    add_waivers(cases, TC_REMARK_WAIVED, "Waived: ", &s->notes);
-    add_cases("The same seed may give a different run in ", list_remarked(cases, TC_REMARK_UNSTEADY), ".", &s->notes);
-    add_untested(s, result);
-    if (s->outcome == TC_SUMMARY_FAILED) /* a note may cast doubt on the finding */
-        add_worst_text(result, s, "notes", &s->notes);
-    copy_remarks(cases, TC_REMARK_WARNING, &s->warnings);
-    copy_remarks(cases, TC_REMARK_MAP, &s->notes);
-    for (size_t i = 0; i < json_array_size(notes); i++) {
-        const char *note = json_string_value(json_array_get(notes, i));
-        if (note && !strstr(tc_buf_get(&s->notes), note))
-            tc_buf_add(tc_summary_entry(&s->notices), note);
-    }
-    if (s->outcome != TC_SUMMARY_FAILED)
-        add_noted_cases(s, cases);
+    if (json_array_size(held) > 0)
+        add_cases("Failed, but in quarantine: ", held, ".", tc_summary_entry(&s->notes));
+    add_caveats(s, cases);
+    tc_untested_summarise(result, s);
+    TC_JSON_EACH (note, json_object_get(result, "notes"))
+        if (json_is_string(note) && !strstr(tc_buf_get(&s->notes), json_string_value(note)))
+            tc_buf_add(tc_summary_entry(&s->notices), json_string_value(note));
+    if (s->outcome == TC_SUMMARY_FAILED)
+        return;
+    add_caveat(cases, (struct caveat){TC_REMARK_GAP, PARTS, "", "", &s->untested});
+    add_noted_cases(s, cases);
 }
 
 /* ---- the document ---- */
@@ -386,8 +311,8 @@ static void add_sums(const json_t *result, struct tc_buf *out)
     tc_buf_counted(out, json_array_size(cases), "case");
     for (enum tc_row_verdict verdict = TC_ROW_VERDICTS; verdict-- > 0;) {
         size_t count = 0;
-        for (size_t i = 0; i < json_array_size(cases); i++)
-            count += tc_row_verdict(json_array_get(cases, i)) == verdict;
+        TC_JSON_EACH (c, cases)
+            count += tc_row_verdict(c) == verdict;
         if (count == 0)
             continue;
         tc_buf_format(out, "%s%zu %s", before, count, tc_row_word(verdict));
@@ -397,11 +322,12 @@ static void add_sums(const json_t *result, struct tc_buf *out)
 
 static void add_name_lines(struct tc_doc *root, const json_t *cases, enum tc_row_verdict verdict, enum tc_tone tone)
 {
-    json_auto_t *names = list_names(cases, verdict, true);
     TC_AUTO(tc_buf) text = {0};
     struct tc_doc *pair = tc_doc_pair_as(tc_doc_pairs(root, TC_VIEW_WORD_COLUMNS - 1), "", NULL, NULL);
     tc_doc_status(tc_doc_title(pair), tone, tc_row_word(verdict));
-    tc_set_add_keys(names, SIZE_MAX, false, &text);
+    TC_JSON_EACH (c, cases)
+        if (tc_row_verdict(c) == verdict)
+            tc_buf_format(&text, "%s%s", text.len > 0 ? ", " : "", tc_json_string(c, "name"));
     tc_doc_wrap(pair, tc_buf_get(&text), LINE_COLUMNS);
 }
 
@@ -411,8 +337,8 @@ static void add_sections(struct tc_doc *root, const struct tc_view *view)
 {
     json_auto_t *told = json_object();
     unsigned shown = 0;
-    for (size_t i = 0; i < json_array_size(view->tests); i++) {
-        const json_t *c = json_array_get(view->tests, i), *run = tc_row_decisive(view->result, c);
+    TC_JSON_EACH (c, view->tests) {
+        const json_t *run = tc_row_decisive(view->result, c);
         const enum tc_row_verdict verdict = tc_row_verdict(c);
         if (verdict <= TC_ROW_UNTESTED || verdict == TC_ROW_NOT_RUN)
             continue;

@@ -3,9 +3,9 @@
 #include "view.h"
 
 #include "reports/ci/ci.h"
+#include "reports/json_items.h"
 
 #include <assert.h>
-#include <string.h>
 
 #define RUNS_SHOWN 5u /* failed runs of one test that JUnit explains */
 
@@ -59,8 +59,8 @@ bool tc_row_fails(const json_t *item)
 
 bool tc_rows_fail(const json_t *tests)
 {
-    for (size_t i = 0; i < json_array_size(tests); i++)
-        if (tc_row_fails(json_array_get(tests, i)))
+    TC_JSON_EACH (test, tests)
+        if (tc_row_fails(test))
             return true;
     return false;
 }
@@ -88,7 +88,7 @@ json_t *tc_row_add(struct tc_view *view, const char *format, ...)
 
 void tc_row_add_run(json_t *test, json_t *run)
 {
-    if (tc_row_verdict(run) > tc_row_verdict(test))
+    if (tc_row_verdict(run) > tc_row_verdict(test) && !tc_json_true(run, "repeated"))
         tc_json_set_text(test, "verdict", tc_row_word(tc_row_verdict(run)));
     json_array_append_new(json_object_get(test, "results"), run);
 }
@@ -107,9 +107,8 @@ unsigned tc_row_rank_violation(const json_t *result, const json_t *run)
 
 const json_t *tc_row_decisive(const json_t *result, const json_t *test)
 {
-    const json_t *runs = json_object_get(test, "results"), *best = NULL;
-    for (size_t i = 0; i < json_array_size(runs); i++) {
-        const json_t *run = json_array_get(runs, i);
+    const json_t *best = NULL;
+    TC_JSON_EACH (run, json_object_get(test, "results")) {
         if (tc_json_true(run, "repeated") || tc_row_verdict(run) != tc_row_verdict(test))
             continue;
         if (tc_row_verdict(run) != TC_ROW_VIOLATED)
@@ -147,10 +146,9 @@ void tc_row_add_message(const json_t *run, struct tc_buf *out)
 
 static double sum_seconds(const json_t *test)
 {
-    const json_t *runs = json_object_get(test, "results");
     double seconds = tc_json_number(test, "seconds");
-    for (size_t i = 0; i < json_array_size(runs); i++)
-        seconds += tc_json_number(json_array_get(runs, i), "seconds");
+    TC_JSON_EACH (run, json_object_get(test, "results"))
+        seconds += tc_json_number(run, "seconds");
     return seconds;
 }
 
@@ -177,8 +175,7 @@ static void add_failed_runs(struct tc_doc *node, const struct tc_view *view, con
 /* Few viewers show the output of a test that passed, so what a pass leaves out is a skipped test as well. */
 static void add_remarks(struct tc_doc *suite, struct tc_doc *output, const char *owner, const json_t *remarks)
 {
-    for (size_t i = 0; i < json_array_size(remarks); i++) {
-        const json_t *remark = json_array_get(remarks, i);
+    TC_JSON_EACH (remark, remarks) {
         const char *kind = tc_json_string(remark, "kind"), *text = tc_json_string(remark, "text");
         const bool is_waived = strcmp(kind, TC_REMARK_WAIVED) == 0 || strcmp(kind, TC_REMARK_SET_ASIDE) == 0;
         const bool is_uncompared = strcmp(kind, TC_REMARK_UNCOMPARED) == 0 || strcmp(kind, TC_REMARK_RECORDED) == 0;
@@ -216,10 +213,9 @@ static void add_case(struct tc_doc *suite, const struct tc_view *view, const jso
 /* Appends what was out of reach to a list of remarks. */
 static void list_gaps(const json_t *result, json_t **remarks)
 {
-    const json_t *gaps = json_object_get(result, "untested");
-    for (size_t i = 0; i < json_array_size(gaps); i++) {
+    TC_JSON_EACH (gap, json_object_get(result, "untested")) {
         TC_AUTO(tc_buf) text = {0};
-        tc_untested_add_sentence(json_array_get(gaps, i), &text);
+        tc_untested_add_sentence(gap, &text);
         tc_remark_add(remarks, TC_REMARK_GAP, NULL, "%s", tc_buf_get(&text));
     }
 }
@@ -231,8 +227,8 @@ void tc_rows_add_suite(struct tc_doc *root, const struct tc_view *view)
     tc_buf_format(&name, "%s%s", view->kind->suite, tc_json_string(view->result, "name"));
     struct tc_doc *suite = tc_doc_suite(root, tc_buf_get(&name), tc_json_number(view->result, "seconds"),
                                         tc_json_string(view->result, "started"));
-    for (size_t i = 0; i < json_array_size(view->tests); i++)
-        add_case(suite, view, json_array_get(view->tests, i));
+    TC_JSON_EACH (test, view->tests)
+        add_case(suite, view, test);
     struct tc_doc *output = tc_doc_add(suite, TC_DOC_OUTPUT, NULL);
     tc_found_show_tests(output, &view->summary.findings, NULL);
     tc_doc_case_line(output, "to accept: ", tc_buf_get(&view->summary.accept));
@@ -247,13 +243,10 @@ void tc_rows_add_suite(struct tc_doc *root, const struct tc_view *view)
 
 static void add_ci_run(json_t *item, const struct tc_view *view, const json_t *run)
 {
-    static const char *const keys[][2] = {
-        {"id", "id"},         {"finding", "finding"}, {"text", "text"},       {"because", "because"},
-        {"repeat", "repeat"}, {"dir", "directory"},   {"changed", "changed"}, {"first_bad", "first_bad"},
-        {"file", "map"},      {"intended", "update"},
-    };
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
-        tc_json_set_text(item, keys[i][0], tc_json_string(run, keys[i][1]));
+    tc_json_share(item, run, "id finding text because repeat changed first_bad");
+    tc_json_set_text(item, "dir", tc_json_string(run, "directory"));
+    tc_json_set_text(item, "file", tc_json_string(run, "map"));
+    tc_json_set_text(item, "intended", tc_json_string(run, "update"));
     tc_names_store(item, tc_names_of(tc_names_of(run) ? run : view->result));
     tc_json_set(item, "listed", json_boolean(tc_row_is_listed(&view->summary.findings, run)));
     tc_json_set_text(item, "headline", tc_json_string(tc_row_summary(run), "headline"));
@@ -263,36 +256,33 @@ static void add_ci_run(json_t *item, const struct tc_view *view, const json_t *r
 
 static void add_ci_test(struct tc_ci *ci, const struct tc_view *view, const json_t *test)
 {
-    static const char *const keys[] = {"name", "protocol", "world", "verdict", "file"};
-    const json_t *run = tc_row_decisive(view->result, test), *remarks = json_object_get(test, "remarks");
+    const json_t *run = tc_row_decisive(view->result, test);
     const enum tc_ci_weight weight = tc_row_outcome(test) == TC_SUMMARY_INCONCLUSIVE ? TC_CI_UNSURE : TC_CI_FAILED;
     json_t *item = tc_ci_add(ci, tc_row_fails(test) ? weight : TC_CI_PASSED);
     TC_AUTO(tc_buf) time = {0};
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
-        tc_json_set_text(item, keys[i], tc_json_string(test, keys[i]));
+    tc_json_share(item, test, "name protocol world verdict file");
     if (sum_seconds(test) > 0)
         tc_buf_duration(&time, (uint64_t)(sum_seconds(test) * 1e9));
     tc_json_set_text(item, "time", tc_buf_get(&time));
     if (run && tc_row_verdict(test) != TC_ROW_PASSED)
         add_ci_run(item, view, run);
-    for (size_t i = 0; i < json_array_size(remarks); i++) {
-        if (!tc_remark_is_reason(json_array_get(remarks, i)))
+    TC_JSON_EACH (remark, json_object_get(test, "remarks")) {
+        if (!tc_remark_is_reason(remark))
             continue;
-        json_t *reason = json_copy(json_array_get(remarks, i));
+        json_t *reason = json_copy(remark);
         tc_json_set_text(reason, "cases", tc_json_string(test, "name"));
         tc_names_store(reason, tc_names_of(run));
         json_array_append_new(ci->remarks, reason);
     }
 }
 
-/* A map that is not committed is recorded anew in each job, and never compared. Likewise, a finding that is not
- * committed as fixed can return unnoticed. */
-static void warn_of_recorded_file(struct tc_ci *ci, const json_t *remark)
+/* A map that is not committed is recorded anew in each job, and never compared. */
+static void warn_of_recorded_map(struct tc_ci *ci, const json_t *remark)
 {
     const char *cases = tc_json_string(remark, "cases");
     json_t *item = tc_ci_add(ci, TC_CI_UNSURE);
     tc_json_set_text(item, "name", *cases ? cases : "reactions");
-    tc_json_set_text(item, "verdict", strstr(cases, TC_FOUND_CASE) ? "fix recorded" : "map recorded");
+    tc_json_set_text(item, "verdict", "map recorded");
     tc_json_set_text(item, "text", tc_json_string(remark, "text"));
 }
 
@@ -304,11 +294,11 @@ void tc_rows_show_ci(const struct tc_view *view)
         .remarks = json_array(), .summary = &view->summary, .verdict = tc_summary_word(view->summary.outcome)};
     json_auto_t *groups = tc_view_group_remarks(view);
     tc_found_copy(&view->summary.findings, &ci.findings);
-    for (size_t i = 0; i < json_array_size(view->tests); i++)
-        add_ci_test(&ci, view, json_array_get(view->tests, i));
-    for (size_t i = 0; i < json_array_size(groups); i++)
-        if (tc_json_is(json_array_get(groups, i), "kind", TC_REMARK_RECORDED))
-            warn_of_recorded_file(&ci, json_array_get(groups, i));
+    TC_JSON_EACH (test, view->tests)
+        add_ci_test(&ci, view, test);
+    TC_JSON_EACH (group, groups)
+        if (tc_json_is(group, "kind", TC_REMARK_RECORDED))
+            warn_of_recorded_map(&ci, group);
     list_gaps(view->result, &ci.remarks);
     json_array_extend(ci.remarks, groups);
     tc_ci_write(&ci, view->kind->command, tc_json_string(view->result, "name"));

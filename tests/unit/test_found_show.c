@@ -100,8 +100,6 @@ static void the_terminal_counts_and_lists_the_findings(void **state)
     tc_buf_add(&fork->logged, "view.go:212 invalid proposal");
     tc_buf_add(&fork->bisect, "turncoat gate --bisect");
     tc_json_set_text(gate.result, "accept", "turncoat gate --accept bug-1");
-    tc_json_set(gate.result, "questions_total", json_integer(40));
-    tc_json_set(gate.result, "questions_skipped", json_integer(7));
     write_reports();
     expect_text(TERMINAL,
                 "Failed: 1 new finding, 1 known. The first is a fork (oracle agreement).\n"
@@ -115,8 +113,7 @@ static void the_terminal_counts_and_lists_the_findings(void **state)
                 "               bisect         turncoat gate --bisect\n"
                 "  known  halt  bug 0 struck. One traitor suffices. Seen in \"hunt\".\n"
                 "               findings/bug-0.lua, until 2027-03-01\n"
-                "  to accept      turncoat gate --accept bug-1\n"
-                "  not tested     7 of 40 questions were skipped");
+                "  to accept      turncoat gate --accept bug-1\n");
     assert_int_equal(count_text(ANNOTATIONS, "\n"), 1);
 }
 

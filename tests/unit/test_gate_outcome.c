@@ -68,7 +68,7 @@ static bool can_retry(void)
 
 static void hold(const char *finding)
 {
-    tc_json_set(spec, "quarantine", json_pack("[{ss ss}]", "case", "a", "finding", finding));
+    tc_json_set(get_case(), "quarantine", json_pack("{s{}}", finding));
 }
 
 static int set_up(void **state)
@@ -149,6 +149,14 @@ static void only_a_missed_premise_is_repeated(void **state)
     }
 }
 
+/* Adds the retry of the only run, and takes over the unit. */
+static void add_retry(json_t *unit)
+{
+    json_t *plan = json_object_get(get_case(), "plan");
+    tc_json_set(json_array_get(plan, 0), "is_retried", json_true());
+    json_array_append_new(plan, unit);
+}
+
 /* A first try misses its premise; the second passes with a waiver and a finding that is set aside. */
 static void every_report_says_what_a_pass_leaves_out(void **state)
 {
@@ -156,11 +164,10 @@ static void every_report_says_what_a_pass_leaves_out(void **state)
                                         "yours, of c.lua", "1 of 2 oracles. Not tested: agreement"};
     struct tc_buf junit = {0}, terminal = {0};
     read_run(3, CLAIMED(PREMISE, "", ""));
-    tc_json_set(json_array_get(json_object_get(get_case(), "plan"), 0), "retry",
-                make_unit(0,
-                          CLAIMED(CLAIM("clients", "open", "true") "," CLAIM("lock", "broken", "true"),
-                                  ORACLE("lock", "holds") "," ORACLE("agreement", "not judged"), ""),
-                          ""));
+    add_retry(make_unit(0,
+                        CLAIMED(CLAIM("clients", "open", "true") "," CLAIM("lock", "broken", "true"),
+                                ORACLE("lock", "holds") "," ORACLE("agreement", "not judged"), ""),
+                        ""));
     tc_json_set_text(get_case(), "replicas", "yours, of c.lua");
     judge_gate();
     assert_int_equal(tc_result_exit_code(result), 0);
@@ -181,7 +188,7 @@ static void every_report_says_what_a_pass_leaves_out(void **state)
 static void a_retry_excuses_no_run_that_has_failed(void **state)
 {
     read_run(2, CLAIMED(PREMISE, "", MISSED));
-    tc_json_set(json_array_get(json_object_get(get_case(), "plan"), 0), "retry", make_unit(0, CLAIMED("", "", ""), ""));
+    add_retry(make_unit(0, CLAIMED("", "", ""), ""));
     judge_gate();
     assert_int_equal(tc_result_exit_code(result), 2);
 }
@@ -250,7 +257,7 @@ static void expect_summary(int exit_code, const char *members, const char *wante
 static void the_summary_keeps_the_caveats_of_a_run(void **state)
 {
     expect_summary(0, "\"oracles\": [{\"rules_off\": \"enter\"}]", "not tested the rules that the protocol file");
-    expect_summary(0, "\"oracles\": [" ORACLE("agreement", "not judged") "]", "not tested agreement, in the case");
+    expect_summary(0, "\"oracles\": [" ORACLE("agreement", "not judged") "]", "not tested agreement");
     expect_summary(1, "\"first\": {\"oracle\": \"lock\"}, \"notes\": [\"a doubt\"]", "note a doubt");
 }
 

@@ -1,8 +1,7 @@
-/* The files of known findings on the command line: `run FILE`, --known, and `gate --accept`. */
+/* The files of known findings on the command line: `run FILE` and --known. */
 #ifndef TC_CLI_FINDING_H
 #define TC_CLI_FINDING_H
 
-#include "lua/host/config/suite.h"
 #include "option.h"
 
 #include "lua/host/config/finding_file.h"
@@ -14,11 +13,5 @@ int tc_command_prepare(int argc, char *const *argv, struct tc_arguments *argumen
 
 /* Checks the options and the script of a finding's command. TC_EUSAGE with file and line. */
 int tc_command_check_finding(const char *lua_dir, const struct tc_finding_file *file, struct tc_error *err);
-
-/* Does what --accept asks for: copies the files of new findings into `committed_dir`, marks fixed ones there, and names
- * untested cases in the suite's file. It reads the stored gate of the second operand, or else the latest one in
- * `gates`. TC_EUSAGE: there is no such gate or finding, or the suite cannot be edited; TC_EIO. */
-int tc_command_accept(const struct tc_arguments *arguments, const char *gates, const char *committed_dir,
-                      const struct tc_suite *suite, struct tc_error *err);
 
 #endif

@@ -1,13 +1,10 @@
 /* turncoat gate: reads the suite and the options into the spec of the source `suite`. */
 #include "gate.h"
 
-#include "finding.h"
-
-#include "lua/host/config/overrides.h"
+#include "lua/host/config/finding_file.h"
 #include "proxy/base/virtual.h"
 #include "reference/replica/bugs.h"
 #include "reports/failure.h"
-#include "reports/out.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -149,12 +146,11 @@ static int add_seed_and_date(struct tc_gate_files *g, struct tc_error *err)
     return status;
 }
 
-/* The options that a finding's file needs, and the values of --set for a single one. */
+/* The options that a finding's file needs. */
 static void add_trial_options(const struct tc_gate_files *g)
 {
     const struct tc_arguments *a = g->a;
     json_t *words = tc_outcome_open(g->spec, "trial_options", json_array);
-    char shown[TC_OVERRIDE_TEXT_MAX];
     if ((g->is_single || g->intercepts) && choose_world_name(a))
         tc_argv_add(words, "--world", choose_world_name(a));
     if (g->intercepts)
@@ -163,10 +159,6 @@ static void add_trial_options(const struct tc_gate_files *g)
         tc_argv_add(words, "--bug", a->values[TC_OPTION_BUG]);
     if (tc_arguments_has(a, TC_OPTION_LUA_DIR))
         tc_argv_add(words, "--lua-dir", a->values[TC_OPTION_LUA_DIR]);
-    for (size_t i = 0; i < a->set_count; i++) {
-        (void)snprintf(shown, sizeof shown, "%.*s=" TC_SHELL_WITHHELD, (int)strcspn(a->sets[i], "="), a->sets[i]);
-        tc_argv_add(tc_outcome_open(g->spec, "settings", json_array), "--set", shown);
-    }
 }
 
 static int begin_spec(struct tc_gate_files *g, struct tc_error *err)
@@ -209,8 +201,7 @@ static void add_head(const struct tc_gate_files *g, uint32_t jobs)
     size_t runs = 0, runs_in[TC_WORLD_COUNT] = {0};
     struct tc_buf head = {0};
     const struct tc_world *inexact = NULL;
-    for (size_t i = 0; i < json_array_size(cases); i++) {
-        const json_t *c = json_array_get(cases, i);
+    TC_JSON_EACH (c, cases) {
         const struct tc_world *world = tc_world_of(tc_json_string(c, "world"));
         const size_t count = json_array_size(json_object_get(c, "plan"));
         runs += count;
@@ -250,8 +241,7 @@ static int complete_spec(struct tc_gate_files *g, struct tc_error *err)
         json_object_del(g->spec, "date");
     for (uint32_t i = 0; i < g->suite.note_count; i++)
         tc_outcome_note(g->spec, "%s", g->suite.notes[i]);
-    if (g->intercepts)
-        tc_gate_describe_harm(g);
+    json_array_append(json_object_get(g->spec, "notes"), json_object_get(g->spec, "harm"));
     if (!g->is_single)
         add_head(g, jobs);
     tc_gate_hash_file(g, g->suite.path);
@@ -273,6 +263,8 @@ static json_t *describe_gate(const struct tc_arguments *a, struct tc_error *err)
     if (status == 0)
         status = complete_spec(g, err);
     free(g->cases);
+    tc_buf_free(&g->expendable);
+    tc_buf_free(&g->punishable);
     tc_suite_free(&g->suite);
     if (status == 0)
         return g->spec;
@@ -285,14 +277,10 @@ static json_t *describe_gate(const struct tc_arguments *a, struct tc_error *err)
 
 static int accept_findings(const struct tc_arguments *a, struct tc_error *err)
 {
-    char name[TC_NAME_MAX + 8], safe[TC_NAME_MAX], gates[PATH_MAX];
     int status;
     struct tc_gate_files *g = open_suite(a, &status, err);
-    (void)snprintf(name, sizeof name, "gate-%s", g->suite.name);
-    tc_out_safe_name(name, safe, sizeof safe);
-    (void)snprintf(gates, sizeof gates, "%s/%s", tc_arguments_text(a, TC_OPTION_OUT, "out"), safe);
     if (status == 0)
-        status = tc_command_accept(a, gates, g->findings_dir, &g->suite, err);
+        status = tc_gate_accept(g, err);
     tc_suite_free(&g->suite);
     return status;
 }

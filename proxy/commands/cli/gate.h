@@ -20,9 +20,15 @@ struct tc_gate_files {
     bool is_single; /* the file of a finding stands for a suite without cases */
     bool intercepts;
     uint64_t seed;
-    uint64_t content, build; /* hashes, as the spec has them */
+    uint64_t content, build;              /* hashes, as the spec has them */
+    struct tc_buf expendable, punishable; /* on a running cluster: names of replicas, and of cases */
     json_t *spec;
 };
+
+/* Does what --accept asks for: copies the files of new findings to the committed ones, marks fixed ones there, and
+ * names untested cases in the suite's file. It reads the stored gate of the second operand, or else the suite's latest
+ * one. TC_EUSAGE: there is no such gate or finding, or the suite cannot be edited; TC_EIO. */
+int tc_gate_accept(const struct tc_gate_files *g, struct tc_error *err);
 
 /* ---- gate_cases.c ---- */
 
@@ -60,14 +66,13 @@ const char *tc_gate_get_today(void);
 
 /* ---- gate_running.c: a running cluster cannot be renewed ---- */
 
-/* Whether the case signs messages for which the cluster punishes the traitor. `attack` may be NULL. */
-bool tc_gate_is_punishable(const struct tc_suite_case *c, const struct tc_scenario *scenario,
-                           const struct tc_script_info *attack);
-/* Sets `harm` and `may_punish` of a spec that has its cases, and notes what they cannot undo. */
-void tc_gate_describe_harm(struct tc_gate_files *g);
+/* Whether the case runs, and signs messages for which the cluster punishes the traitor. Keeps `harm` and `may_punish`
+ * of the spec up to date. `attack` may be NULL. */
+bool tc_gate_add_harm(struct tc_gate_files *g, const struct tc_suite_case *c, const struct tc_cluster_spec *cluster,
+                      const struct tc_script_info *attack, bool runs);
 /* Prints the plan that all cases share, and that harm. TC_EINTERRUPTED. */
 int tc_gate_announce(const json_t *spec, struct tc_error *err);
-/* Prints the plan of each case in the order of the runs, and changes nothing. Returns 0, the highest exit code of a
+/* Prints the plan of each case, and changes nothing. Returns 0, the highest exit code of a
  * refusal, or TC_EIO. */
 int tc_gate_show_plans(const json_t *spec, struct tc_error *err);
 

@@ -150,7 +150,7 @@ static void add_run_words(const struct tc_gate_files *g, const struct tc_suite_c
 /* The command as a user would type it, apart from the seed. A probe or hunt chooses its own world. */
 static void add_command(const struct tc_gate_files *g, const struct tc_suite_case *c, json_t *out)
 {
-    json_t *words = tc_outcome_open(out, "words", json_array), *options = tc_outcome_open(out, "options", json_array);
+    json_t *words = tc_outcome_open(out, "words", json_array);
     const bool is_run = !c->is_probe && !c->is_hunt;
     if (c->is_probe)
         add_probe_words(g, c, words);
@@ -166,26 +166,9 @@ static void add_command(const struct tc_gate_files *g, const struct tc_suite_cas
         tc_argv_add(words, "--intercept", NULL);
     add_option(words, "--waive", c->entry->waive);
     add_option(words, "--lua-dir", g->a->values[TC_OPTION_LUA_DIR]);
-    tc_argv_add(options, "--quiet", NULL);
-    if (is_run && !tc_arguments_has(g->a, TC_OPTION_KEEP_FILES))
-        tc_argv_add(options, "--drop-logs", NULL);
 }
 
 /* ---- what cannot be tested ---- */
-
-/* NULL: the name is "" or no attack, or its run will report why it does not load. Valid until the next call. */
-static const struct tc_script_info *describe_attack(const char *library, const char *name)
-{
-    static struct tc_script_info info;
-    struct tc_error ignored = {0};
-    char path[TC_PATH_MAX];
-    bool is_attack = false;
-    if (!*name || tc_script_find(library, "attacks", name, path, &ignored) < 0 ||
-        tc_script_describe(library, path, &info, &is_attack, &ignored) < 0)
-        return NULL;
-    info.actions &= ~info.guessed; /* the run shows whether the attack really uses them */
-    return is_attack ? &info : NULL;
-}
 
 /* What the case needs and its files lack; NULL: it can run. */
 static const char *find_need(const struct tc_gate_files *g, const struct tc_suite_case *c,
@@ -215,12 +198,12 @@ static void find_untested(const struct tc_gate_files *g, const struct tc_suite_c
         tc_protocol_find(c->is_probe && *c->protocol ? c->protocol : cluster->protocol);
     json_auto_t *gaps = tc_gaps_list(protocol, cluster);
     json_t *all = json_object_get(g->spec, "untested");
-    for (size_t i = 0; i < json_array_size(gaps); i++) {
+    TC_JSON_EACH (gap, gaps) {
         bool is_listed = false;
-        for (size_t k = 0; k < json_array_size(all); k++)
-            is_listed |= json_equal(json_array_get(all, k), json_array_get(gaps, i)) != 0;
+        TC_JSON_EACH (listed, all)
+            is_listed |= json_equal(listed, gap) != 0;
         if (!is_listed)
-            json_array_append(all, json_array_get(gaps, i));
+            json_array_append(all, gap);
     }
     if (!protocol || c->is_hunt || tc_json_has(out, "omissions"))
         return;
@@ -242,14 +225,6 @@ void tc_gate_hash_file(struct tc_gate_files *g, const char *path)
     g->content = tc_random_mix(g->content, hash);
 }
 
-static bool is_walk(const struct tc_script_info *attack)
-{
-    for (uint32_t i = 0; attack && i < attack->tag_count; i++)
-        if (strcmp(attack->tags[i], "walk") == 0)
-            return true;
-    return false;
-}
-
 /* It builds and unpacks the images once for all runs. The runs report a mistake in the scenario or the cluster. */
 static int read_files(struct tc_gate_files *g, const struct tc_suite_case *c, json_t *out, struct tc_error *err)
 {
@@ -263,7 +238,9 @@ static int read_files(struct tc_gate_files *g, const struct tc_suite_case *c, js
     if (has_images && tc_images_note(cluster) && !tc_json_has(g->spec, "images"))
         tc_json_set_text(g->spec, "images", tc_images_note(cluster));
     const char *name = c->attack ? c->attack : scenario->attack;
-    const struct tc_script_info *attack = describe_attack(g->library, name);
+    struct tc_script_info *attack = tc_command_find_attack(g->library, name);
+    if (attack)
+        attack->actions &= ~attack->guessed; /* the run shows whether the attack really uses them */
     find_untested(g, c, cluster, attack, out);
     (void)tc_command_hash_content(scenario, g->library, &g->content, &(struct tc_error){0});
     tc_gate_hash_file(g, attack ? attack->path : c->entry->map);
@@ -271,8 +248,10 @@ static int read_files(struct tc_gate_files *g, const struct tc_suite_case *c, js
     tc_json_set(out, "is_provided", json_boolean(cluster->start));
     tc_json_set(out, "can_measure", json_boolean(tc_command_can_renew(g->a, cluster)));
     tc_json_set(out, "has_attack", json_boolean(*name && strcmp(name, "none") != 0));
-    tc_json_set(out, "is_punishable", json_boolean(g->intercepts && tc_gate_is_punishable(c, scenario, attack)));
-    if (tc_arguments_has(g->a, TC_OPTION_BASELINE) && !c->is_probe && !c->is_hunt && !is_walk(attack))
+    tc_json_set(out, "is_punishable",
+                json_boolean(g->intercepts && tc_gate_add_harm(g, c, cluster, attack, !tc_json_has(out, "omissions"))));
+    if (tc_arguments_has(g->a, TC_OPTION_BASELINE) && !tc_json_true(out, "is_search") &&
+        !(attack && tc_script_has_tag(attack, "walk")))
         tc_json_set_text(out, "track", TC_GATE_COMPARED);
     return 0;
 }
@@ -293,7 +272,6 @@ static void add_seeds(const struct tc_gate_files *g, const struct tc_suite_case 
     for (uint32_t i = 0; i < e->seed_count; i++)
         add_seed(out, e->seeds_listed ? e->seeds[i] : g->seed + i, false,
                  g->intercepts ? turn << 58 | (int64_t)(c - g->cases) << 44 | (int64_t)i << 34 : i);
-    tc_json_set(out, "turn", json_integer(turn));
 }
 
 static json_t *add_case(struct tc_gate_files *g, const struct tc_suite_case *c)
@@ -305,7 +283,7 @@ static json_t *add_case(struct tc_gate_files *g, const struct tc_suite_case *c)
     json_t *out =
         json_pack("{so so so so ss sb sb so s[]}", "name", tc_json_text(c->name), "scenario", tc_json_text(c->run_name),
                   "entry", tc_json_text(e->scenario), "protocol", tc_json_text(c->protocol), "world", c->world->name,
-                  "has_processes", c->world->has_processes, "is_conformance", access(conformance, F_OK) == 0, "subject",
+                  "is_search", c->is_probe || c->is_hunt, "is_conformance", access(conformance, F_OK) == 0, "subject",
                   tc_gate_name_subject(g, e->cluster, c->protocol), "plan");
     tc_json_set_text(out, "file", tc_script_is_path(e->scenario) ? e->scenario : NULL);
     tc_json_set_text(out, "cluster", e->cluster);
@@ -339,7 +317,7 @@ static int add_suite_case(struct tc_gate_files *g, const struct tc_suite_case *c
 static bool is_timed(const struct tc_gate_files *g, uint32_t at)
 {
     const json_t *c = json_array_get(json_object_get(g->spec, "cases"), at);
-    return !g->cases[at].is_probe && !g->cases[at].is_hunt && json_is_false(json_object_get(c, "has_attack"));
+    return !tc_json_true(c, "is_search") && json_is_false(json_object_get(c, "has_attack"));
 }
 
 /* The runs are live, because only a real processor shows which build computes faster. Chance deals the four runs of

@@ -2,7 +2,6 @@
 #include "finding.h"
 #include "gate.h"
 
-#include "oracles/judge/judge.h"
 #include "oracles/metrics/metrics.h"
 #include "proxy/base/words.h"
 #include "proxy/protocol/registry/registry.h"
@@ -63,6 +62,7 @@ static int add_quarantine(struct tc_gate_files *g, struct tc_error *err)
         return err->code;
     tc_gate_hash_file(g, q.path);
     for (const struct tc_quarantine_entry *e = q.entries; e < q.entries + q.count; e++) {
+        json_t *c = tc_json_find(json_object_get(g->spec, "cases"), "name", e->name);
         if (!can_hold(g, e))
             return tc_error_set(
                 err, TC_EUSAGE,
@@ -74,73 +74,31 @@ static int add_quarantine(struct tc_gate_files *g, struct tc_error *err)
         if (strcmp(tc_json_string(g->spec, "today"), e->expires) > 0)
             tc_outcome_note(g->spec, "%s:%u: expired on %s, owner %s: findings of %s in %s count again", q.path,
                             e->line, e->expires, e->owner, e->finding, e->name);
-        else if (!tc_json_find(json_object_get(g->spec, "cases"), "name", e->name))
+        else if (!c)
             tc_outcome_note(g->spec, "%s:%u: not used: this gate has no case '%s'", q.path, e->line, e->name);
         else
-            json_array_append_new(tc_outcome_open(g->spec, "quarantine", json_array),
-                                  json_pack("{ss ss ss so so}", "case", e->name, "finding", e->finding, "owner",
-                                            e->owner, "place", json_sprintf("%s:%u", q.path, e->line), "text",
-                                            json_sprintf("in quarantine until %s, owner %s%s%s", e->expires, e->owner,
-                                                         e->reason[0] ? ": " : "", e->reason)));
+            tc_json_set(tc_outcome_open(c, "quarantine", json_object), e->finding,
+                        json_pack("{so so}", "place", json_sprintf("%s:%u", q.path, e->line), "text",
+                                  json_sprintf("in quarantine until %s, owner %s%s%s", e->expires, e->owner,
+                                               e->reason[0] ? ": " : "", e->reason)));
     }
     return 0;
 }
 
 /* ---- waivers ---- */
 
-static bool is_of_all(const struct tc_suite *suite, const char *name)
-{
-    for (uint32_t i = 0; i < suite->entry_count; i++)
-        if (!tc_list_has(suite->entries[i].waive, name))
-            return false;
-    return suite->entry_count > 1;
-}
-
-static bool is_claim(const char *name)
-{
-    const char *const *claim = tc_claim_names;
-    while (*claim && strcmp(*claim, name) != 0)
-        claim++;
-    return *claim != NULL;
-}
-
-/* The names that this entry alone waives, or that all do if it is NULL. The results of probes and hunts do not say
- * which claims stayed open in their runs, so those may always be in use. */
-static void add_waiver(struct tc_gate_files *g, const struct tc_suite_entry *entry)
+/* The place of a name that all entries waive is the suite as a whole. */
+static void add_waivers(const struct tc_suite *suite, const struct tc_suite_entry *entry, json_t *c)
 {
     char list[TC_CLAIM_NAMES_MAX];
-    json_auto_t *names = json_object(), *cases = json_object();
-    bool has_search = false;
-    for (const struct tc_suite_case *c = g->cases; c < g->cases + g->case_count; c++)
-        if (!entry || c->entry == entry) {
-            tc_json_set(cases, c->name, json_true());
-            has_search |= c->is_probe || c->is_hunt;
-        }
-    (void)snprintf(list, sizeof list, "%s", (entry ? entry : g->suite.entries)->waive);
-    for (char *rest = list; rest && *rest;) {
-        const char *name = strsep(&rest, ",");
-        if (*name && is_of_all(&g->suite, name) == !entry && !(has_search && is_claim(name)))
-            tc_json_set(names, name, json_true());
-    }
-    if (json_object_size(names) > 0)
-        json_array_append_new(tc_outcome_open(g->spec, "waivers", json_array),
-                              json_pack("{sO sO so}", "names", names, "cases", cases, "place",
-                                        entry && entry->line > 0 ? json_sprintf("%s:%u", g->suite.path, entry->line)
-                                                                 : tc_json_text(g->suite.path)));
-}
-
-static void add_waivers(struct tc_gate_files *g)
-{
-    json_t *waived = tc_outcome_open(g->spec, "waived", json_object);
-    if (g->suite.entry_count > 0)
-        add_waiver(g, NULL);
-    for (uint32_t i = 0; i < g->suite.entry_count; i++)
-        add_waiver(g, &g->suite.entries[i]);
-    for (uint32_t i = 0; i < g->case_count; i++) {
-        const char *subject = tc_json_string(json_array_get(json_object_get(g->spec, "cases"), i), "subject");
-        const char *earlier = tc_json_string(waived, subject), *names = g->cases[i].entry->waive;
-        if (*names && (i == 0 || g->cases[i].entry != g->cases[i - 1].entry || !*earlier))
-            tc_json_set(waived, subject, json_sprintf("%s%s%s", earlier, *earlier ? "," : "", names));
+    (void)snprintf(list, sizeof list, "%s", entry->waive);
+    for (char *rest, *name = strtok_r(list, ",", &rest); name; name = strtok_r(NULL, ",", &rest)) {
+        bool is_own = suite->entry_count == 1;
+        for (uint32_t i = 0; !is_own && i < suite->entry_count; i++)
+            is_own = !tc_list_has(suite->entries[i].waive, name);
+        tc_json_set(tc_outcome_open(c, "waivers", json_object), name,
+                    is_own && entry->line > 0 ? json_sprintf("%s:%u", suite->path, entry->line)
+                                              : tc_json_text(suite->path));
     }
 }
 
@@ -151,10 +109,9 @@ static json_t *describe_finding(const struct tc_gate_files *g, const struct tc_f
     const char *name = basename(file->path), *suffix = strrchr(name, '.'), *cluster = g->a->values[TC_OPTION_CLUSTER];
     char plain[TC_SUITE_CASE_MAX];
     (void)snprintf(plain, sizeof plain, "%.*s", suffix ? (int)(suffix - name) : INT_MAX, name);
-    json_t *out =
-        json_pack("{so sO so si si si sb s[]}", "name", tc_json_text(plain), "subject", subject, "seed",
-                  json_sprintf("0x%08" PRIx64, file->seed), "format", (int)file->format, "shown", (int)file->shown,
-                  "runs", (int)file->runs, "has_processes", file->world->has_processes, "command");
+    json_t *out = json_pack("{so sO so si si si s[]}", "name", tc_json_text(plain), "subject", subject, "seed",
+                            json_sprintf("0x%08" PRIx64, file->seed), "format", (int)file->format, "shown",
+                            (int)file->shown, "runs", (int)file->runs, "command");
     const char *const texts[][2] = {
         {"path", file->path},       {"cause", file->cause},     {"harm", file->harm},
         {"summary", file->summary}, {"owner", file->owner},     {"expires", file->expires},
@@ -199,8 +156,8 @@ static int add_finding(struct tc_gate_files *g, const struct tc_finding_file *fi
                         file->cluster[0] ? file->cluster : file->protocol);
         return 0;
     }
-    for (size_t i = 0; i < json_array_size(known); i++) {
-        const json_t *twin = json_array_get(known, i), *needs = json_object_get(twin, "preceded_by");
+    TC_JSON_EACH (twin, known) {
+        const json_t *needs = json_object_get(twin, "preceded_by");
         const bool has_needs = needs ? json_equal(needs, json_object_get(out, "preceded_by")) : file->needs == 0;
         if (has_needs && tc_json_is(twin, "cause", file->cause) &&
             json_equal(json_object_get(twin, "subject"), subject))
@@ -253,6 +210,7 @@ int tc_gate_add_excuses(struct tc_gate_files *g, struct tc_error *err)
                 return tc_error_wrap(err, "%s:%u", suite->path, t->line);
     for (uint32_t i = 0; i < suite->omission_count; i++)
         tc_json_set(tc_outcome_open(g->spec, "named", json_object), suite->omissions[i], json_true());
-    add_waivers(g);
+    for (uint32_t i = 0; i < g->case_count; i++)
+        add_waivers(suite, g->cases[i].entry, json_array_get(json_object_get(g->spec, "cases"), i));
     return suite->quarantine[0] && add_quarantine(g, err) < 0 ? err->code : add_findings(g, err);
 }

@@ -8,8 +8,8 @@
 #include "proxy/nodes/start/open.h"
 #include "proxy/nodes/start/program.h"
 #include "proxy/protocol/registry/registry.h"
+#include "proxy/run/session/decisions.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -103,25 +103,6 @@ json_t *tc_gate_name_subject(const struct tc_gate_files *g, const char *cluster,
                         (unsigned long long)tc_random_mix_text(0, tc_arguments_text(g->a, TC_OPTION_CLUSTER, first)));
 }
 
-static int compare_files(const char *one, const char *other, bool *is_same, struct tc_error *err)
-{
-    FILE *const files[2] = {fopen(one, "rbe"), fopen(other, "rbe")};
-    char bytes[2][4096];
-    *is_same = files[0] && files[1];
-    for (size_t len = sizeof bytes[0]; *is_same && len == sizeof bytes[0];) {
-        len = fread(bytes[0], 1, sizeof bytes[0], files[0]);
-        *is_same = fread(bytes[1], 1, sizeof bytes[1], files[1]) == len && memcmp(bytes[0], bytes[1], len) == 0;
-    }
-    int status = 0;
-    for (int i = 0; i < 2; i++) {
-        if (!files[i] || ferror(files[i]))
-            status = tc_error_set(err, TC_EUSAGE, "cannot read %s, to compare the two programs", i ? other : one);
-        if (files[i])
-            (void)fclose(files[i]);
-    }
-    return status;
-}
-
 int tc_gate_check_against(const struct tc_gate_files *g, const struct tc_suite_case *c, bool *is_identical,
                           struct tc_error *err)
 {
@@ -131,15 +112,15 @@ int tc_gate_check_against(const struct tc_gate_files *g, const struct tc_suite_c
     if (!scenario || tc_images_resolve(&scenario->cluster, err) < 0)
         return err->code;
     struct tc_cluster_spec *spec = &scenario->cluster;
+    uint64_t hashes[TC_BUILDS] = {0};
     int status = 0;
-    *is_identical = true;
-    for (uint32_t i = 0; status == 0 && *is_identical && i < (spec->commands ? spec->cluster.n : spec->start); i++) {
+    for (uint32_t i = 0; status == 0 && hashes[0] == hashes[1] && i < (spec->commands ? spec->cluster.n : spec->start);
+         i++) {
         status = find_program(spec, i, against, own, err);
-        if (status == 0)
-            status = compare_files(own, against, is_identical, err);
+        for (enum tc_build build = TC_BUILD_OWN; status == 0 && build < TC_BUILDS; build++)
+            if (tc_decisions_content((const char *[]){own, against} + build, 1, &hashes[build], err) < 0)
+                status = err->code = TC_EUSAGE;
     }
-    struct tc_error refused = {0};
-    if (tc_cluster_program(spec, against, &refused) < 0)
-        status = tc_error_set(err, refused.code, "%s", refused.text);
-    return status < 0 ? tc_error_wrap(err, "--against") : 0;
+    *is_identical = hashes[0] == hashes[1];
+    return tc_cluster_program(spec, against, err) < 0 || status < 0 ? tc_error_wrap(err, "--against") : 0;
 }

@@ -20,36 +20,40 @@
 #include "reports/screen.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
-#include <string.h>
-
-#define SEEDS_SHOWN 8 /* for each way in which runs have ended */
 
 /* ---- the spec ---- */
+
+struct tc_script_info *tc_command_find_attack(const char *lua_dir, const char *name)
+{
+    static struct tc_script_info info;
+    struct tc_error ignored = {0};
+    char path[TC_PATH_MAX];
+    bool is_attack = false;
+    const bool is_read = *name && tc_script_find(lua_dir, "attacks", name, path, &ignored) == 0 &&
+                         tc_script_describe(lua_dir, path, &info, &is_attack, &ignored) == 0;
+    return is_read && is_attack ? &info : NULL;
+}
 
 /* The scenario's attack if it walks, and these options leave the choice of its points open; else NULL. A cluster that
  * cannot be renewed gets one run. Valid until the next call. */
 static const struct tc_script_info *find_walk(const struct tc_arguments *a, const struct tc_scenario *scenario)
 {
-    static struct tc_script_info attack;
-    struct tc_error ignored = {0}; /* a run reports it */
-    char path[TC_PATH_MAX];
     uint64_t times = 1;
-    bool is_attack = false;
     for (uint32_t i = 0; i < scenario->arg_count; i++) {
         const char *arg = scenario->args[i];
         if ((strncmp(arg, "point=", 6) == 0 || strncmp(arg, "cells=", 6) == 0) && arg[6])
             return NULL;
     }
     if (tc_arguments_has(a, TC_OPTION_RUN_DIR) || tc_arguments_has(a, TC_OPTION_DRY_RUN) ||
-        tc_arguments_u64(a, TC_OPTION_TIMES, 1, &times, &ignored) < 0 || times > 1 || !scenario->attack[0] ||
-        !tc_command_can_renew(a, &scenario->cluster) ||
-        tc_script_find(tc_command_lua_dir(a), "attacks", scenario->attack, path, &ignored) < 0 ||
-        tc_script_describe(tc_command_lua_dir(a), path, &attack, &is_attack, &ignored) < 0 || !is_attack)
+        tc_arguments_u64(a, TC_OPTION_TIMES, 1, &times, &(struct tc_error){0}) < 0 || times > 1 ||
+        !tc_command_can_renew(a, &scenario->cluster))
         return NULL;
-    for (uint32_t i = 0; i < attack.arg_count; i++)
-        if (strcmp(attack.args[i].name, "cells") == 0 && tc_script_has_tag(&attack, "walk"))
-            return &attack;
+    const struct tc_script_info *attack = tc_command_find_attack(tc_command_lua_dir(a), scenario->attack);
+    for (uint32_t i = 0; attack && i < attack->arg_count; i++)
+        if (strcmp(attack->args[i].name, "cells") == 0 && tc_script_has_tag(attack, "walk"))
+            return attack;
     return NULL;
 }
 
@@ -138,104 +142,82 @@ json_t *tc_command_describe_runs(const struct tc_arguments *a, struct tc_error *
 
 /* ---- the result ---- */
 
-static const char *name_end(const json_t *outcome)
+/* The run with the leading finding, or else the heaviest. Of equal ones, a run that was made and has passed by itself
+ * says most. */
+static json_t *find_gravest(const json_t *outcomes, const struct tc_found *lead)
 {
-    static const char *const verdicts[] = {"passed", "violated", "missed a threshold", "inconclusive"};
-    const int64_t code = tc_json_integer(outcome, "exit");
-    if (!tc_json_has(outcome, "exit"))
-        return "not run";
-    if (code >= 0 && code <= 3)
-        return verdicts[code];
-    return code == 69 ? "unreachable" : code == 130 ? "interrupted" : "ended by an error";
-}
-
-/* The number of runs that ended in each way, and the seeds of all but the most frequent one. */
-static void print_tally(const json_t *outcomes)
-{
-    json_auto_t *seeds = json_object();
-    const json_t *most = NULL;
-    for (size_t i = 0; i < json_array_size(outcomes); i++) {
-        json_t *list = tc_outcome_open(seeds, name_end(json_array_get(outcomes, i)), json_array);
-        json_array_append(list, json_object_get(json_array_get(outcomes, i), "seed"));
-        most = json_array_size(list) > json_array_size(most) ? list : most;
-    }
-    printf("\nruns      %zu", json_array_size(outcomes));
-    for (void *item = json_object_iter(seeds); item; item = json_object_iter_next(seeds, item))
-        printf("%s %zu %s", item == json_object_iter(seeds) ? ":" : ",", json_array_size(json_object_iter_value(item)),
-               json_object_iter_key(item));
-    printf("\n");
-    for (void *item = json_object_iter(seeds); item; item = json_object_iter_next(seeds, item)) {
-        const json_t *list = json_object_iter_value(item);
-        if (list == most)
-            continue;
-        printf("          %s: seed%s", json_object_iter_key(item), json_array_size(list) == 1 ? "" : "s");
-        for (size_t i = 0; i < json_array_size(list) && i < SEEDS_SHOWN; i++)
-            printf("%s %s", i > 0 ? "," : "", json_string_value(json_array_get(list, i)));
-        if (json_array_size(list) > SEEDS_SHOWN)
-            printf(" and %zu more", json_array_size(list) - SEEDS_SHOWN);
-        printf("\n");
-    }
-}
-
-/* Of equal ones, a run that was made and has passed by itself says most. */
-static json_t *find_gravest(const json_t *outcomes)
-{
-    json_t *gravest = NULL;
-    int most = -1;
-    for (size_t i = 0; i < json_array_size(outcomes); i++) {
-        json_t *outcome = json_array_get(outcomes, i);
-        const json_t *findings = json_object_get(outcome, "findings");
-        int weight = (int)tc_outcome_weigh(outcome) * 100 + (tc_json_has(outcome, "directory") ? 50 : 0);
-        int harm = TC_HARM_COUNT;
-        for (size_t k = 0; k < json_array_size(findings); k++) {
-            const int own = (int)tc_harm_of(tc_json_string(json_array_get(findings, k), "harm"));
-            harm = own < harm && tc_json_is(json_array_get(findings, k), "state", "new") ? own : harm;
-        }
-        weight += 2 * (TC_HARM_COUNT - harm) + (tc_json_integer(outcome, "exit") == 0);
+    json_t *gravest = lead ? tc_json_find(outcomes, "directory", tc_buf_get(&lead->directory)) : NULL;
+    int most = gravest ? INT_MAX : -1;
+    TC_JSON_EACH (outcome, outcomes) {
+        const int weight = 4 * (int)tc_outcome_weigh(outcome) + 2 * tc_json_has(outcome, "directory") +
+                           (tc_json_integer(outcome, "exit") == 0);
         gravest = weight > most ? outcome : gravest;
         most = weight > most ? weight : most;
     }
     return gravest;
 }
 
-/* The runs of a walk are parts of one test, so the gravest stands for it, with the findings of all. */
-static void print_walk(const struct tc_arguments *a, const json_t *result, const json_t *gravest)
+/* "4 runs: 1 violated, 3 passed" */
+static void add_tally(const json_t *outcomes, struct tc_buf *out)
 {
-    const json_t *outcomes = json_object_get(result, "outcomes"), *notes = json_object_get(result, "notes");
-    json_t *omissions = json_object_get(result, "omissions");
-    const char *dir = tc_json_string(gravest, "directory");
-    json_auto_t *run = *dir ? tc_result_read(dir, &(struct tc_error){0}) : NULL;
+    static const char *const words[TC_PART_STATUS_COUNT] = {[TC_PART_HELD] = "passed",
+                                                            [TC_PART_UNTESTED] = "not run",
+                                                            [TC_PART_OPEN] = "inconclusive",
+                                                            [TC_PART_MISSED] = "missed a threshold",
+                                                            [TC_PART_ERROR] = "ended by an error",
+                                                            [TC_PART_VIOLATED] = "violated"};
+    size_t counts[TC_PART_STATUS_COUNT] = {0}, shown = 0;
+    TC_JSON_EACH (outcome, outcomes)
+        counts[tc_outcome_weigh(outcome)]++;
+    tc_buf_counted(out, json_array_size(outcomes), "run");
+    for (enum tc_part_status status = TC_PART_STATUS_COUNT; status-- > 0;)
+        if (counts[status] > 0)
+            tc_buf_format(out, "%s %zu %s", shown++ > 0 ? "," : ":", counts[status], words[status]);
+}
+
+/* The gravest run stands for all, with the findings of all. Returns its outcome, or NULL if there is none. */
+static json_t *print_summary(const struct tc_arguments *a, const json_t *result)
+{
+    const json_t *outcomes = json_object_get(result, "outcomes"), *omissions = json_object_get(result, "omissions");
     const int code = (int)tc_json_integer(result, "exit");
-    TC_AUTO(tc_summary) s = {0};
+    TC_AUTO(tc_summary) s = {0}, all = {0};
     TC_AUTO(tc_buf) text = {0};
     struct tc_document document;
+    TC_JSON_EACH (outcome, outcomes)
+        tc_found_read(json_object_get(outcome, "findings"), &all.findings);
+    const struct tc_found *lead = tc_summary_lead(&all);
+    json_t *gravest = find_gravest(outcomes, lead);
+    const char *dir = tc_json_string(gravest, "directory");
+    json_auto_t *run = *dir ? tc_result_read(dir, &(struct tc_error){0}) : NULL;
     const bool is_telling = code != 0 || json_array_size(outcomes) == 1; /* a pass is that of all runs */
     if (run && is_telling && tc_summary_outcome(tc_json_integer(run, "exit")) == tc_summary_outcome(code))
         tc_summary_of_run(&s, run);
     else if (code == 0)
-        tc_buf_add(&s.headline, "the replicas behaved as expected in every run of the attack");
+        tc_buf_add(&s.headline, "the replicas behaved as expected in every run");
     else
         tc_buf_add(&s.headline, tc_json_has(gravest, "text") ? tc_json_string(gravest, "text") : "not all was tried");
     s.outcome = tc_summary_outcome(code);
     tc_found_list_free(&s.findings);
-    for (size_t i = 0; i <= json_array_size(outcomes); i++)
-        tc_found_read(json_object_get(i == 0 ? gravest : json_array_get(outcomes, i - 1), "findings"), &s.findings);
-    const struct tc_found *lead = tc_summary_lead(&s);
+    tc_found_copy(&all.findings, &s.findings);
     if (lead)
-        tc_summary_adopt(&s, lead);
-    for (void *item = json_object_iter(omissions); item; item = json_object_iter_next(omissions, item))
-        tc_buf_format(tc_summary_entry(&s.untested), "%s: %s", json_object_iter_key(item),
-                      tc_json_string(omissions, json_object_iter_key(item)));
-    for (size_t i = 0; i < json_array_size(notes); i++)
-        if (json_is_string(json_array_get(notes, i)))
-            tc_buf_add(tc_summary_entry(&s.notices), json_string_value(json_array_get(notes, i)));
+        tc_summary_adopt(&s, tc_summary_lead(&s));
+    TC_JSON_KEYS (part, omissions)
+        tc_buf_format(tc_summary_entry(&s.untested), "%s: %s", part, tc_json_string(omissions, part));
+    TC_JSON_EACH (note, json_object_get(result, "notes"))
+        tc_buf_add(tc_summary_entry(&s.notices), json_is_string(note) ? json_string_value(note) : "");
     struct tc_doc *root = tc_doc_begin(&document, NULL);
+    if (tc_json_is(result, "source", tc_list_source.name)) /* its runs have printed their own summaries */
+        tc_doc_add(root, TC_DOC_GAP, NULL);
     tc_summary_terminal(root, &s, TC_SUMMARY_LINES);
-    tc_doc_format(tc_doc_exit_line(root, code), "  %zu run%s%s%s%s", json_array_size(outcomes),
-                  json_array_size(outcomes) == 1 ? "" : "s", *dir ? "   " : "", dir, *dir ? "/report.html" : "");
+    struct tc_doc *line = tc_doc_exit_line(root, code);
+    tc_doc_text(line, "  ");
+    add_tally(outcomes, tc_doc_buf(line));
+    if (*dir)
+        tc_doc_format(line, "   %s/report.html", dir);
     tc_doc_terminal(&document, tc_command_has_color(a), &text);
     tc_doc_free(&document);
     tc_screen_painted(tc_buf_get(&text));
+    return gravest;
 }
 
 static void point_latest(const char *dir)
@@ -271,21 +253,17 @@ int tc_command_show_runs(const struct tc_arguments *a, const json_t *result, str
     const char *out_dir = tc_arguments_text(a, TC_OPTION_OUT, "out"), *junit = a->values[TC_OPTION_JUNIT];
     const bool is_walk = !tc_json_is(result, "source", tc_list_source.name);
     const int code = (int)tc_json_integer(result, "exit");
-    json_t *gravest = find_gravest(outcomes);
+    json_t *gravest = print_summary(a, result);
     json_auto_t *shown = is_walk ? json_pack("[O*]", gravest) : json_copy((json_t *)outcomes);
     struct tc_ci ci = {0};
-    if (is_walk)
-        print_walk(a, result, gravest);
-    else
-        print_tally(outcomes);
     point_latest(tc_json_string(json_array_get(shown, json_array_size(shown) - 1), "directory"));
     if (tc_json_has(result, "missing"))
         printf("missing   %s\n", tc_json_string(result, "missing"));
     printf("all runs  %s/index.html\n", out_dir);
     tc_run_index(out_dir);
-    for (size_t i = 0; i < json_array_size(shown); i++)
-        if (tc_json_has(json_array_get(shown, i), "directory"))
-            tc_ci_add_run(&ci, tc_json_string(json_array_get(shown, i), "directory"));
+    TC_JSON_EACH (outcome, shown)
+        if (tc_json_has(outcome, "directory"))
+            tc_ci_add_run(&ci, tc_json_string(outcome, "directory"));
     tc_ci_write(&ci, "run", tc_json_string(result, "scenario"));
     const int status = junit ? write_junit(junit, result, shown, err) : 0;
     if (status < 0 && code != 0) /* a file that is missing must not hide the verdict */

@@ -9,6 +9,7 @@
 struct tc_cluster_spec;
 struct tc_run_request;
 struct tc_scenario;
+struct tc_script_info;
 struct tc_world;
 
 /* Makes the spec of a command's source from its options and files. It starts no run, prints nothing and makes no
@@ -30,6 +31,8 @@ tc_describe_fn tc_command_describe_run, tc_command_describe_probe, tc_command_de
 
 /* The same as tc_command_describe_run, where the runs are not a part of a gate. */
 tc_describe_fn tc_command_describe_runs;
+/* NULL: the name is "" or no attack, or its run will report why it does not load. Valid until the next call. */
+struct tc_script_info *tc_command_find_attack(const char *lua_dir, const char *name);
 /* Whether the scenario's attack is a walk, which the source `cells` makes in several runs. */
 bool tc_command_is_walk(const struct tc_arguments *a, const struct tc_scenario *scenario);
 /* Shows a case's result (proxy/runner/sources/outcome.h), and writes --junit. Returns its exit code, or TC_EIO. */

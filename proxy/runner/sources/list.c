@@ -1,11 +1,8 @@
 /* The source `list` makes one run for each of `times` seeds, from `seed` on. outcome.h has the rest of its spec. */
 #include "outcome.h"
 
-#include "reports/json.h"
-
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define AHEAD_MAX 1024 /* runs that are in the queue at once */
 
@@ -15,14 +12,9 @@ struct list {
     struct tc_series series;
 };
 
-static uint64_t read_seed(const json_t *object)
-{
-    return strtoull(tc_json_string(object, "seed"), NULL, 0);
-}
-
 static json_t *make_run(const struct tc_job *job, struct tc_error *err)
 {
-    return tc_outcome_make_run(job, json_object_get(job->spec, "words"), read_seed(job->tests), NULL, err);
+    return tc_outcome_make_run(job, json_object_get(job->spec, "words"), tc_json_seed(job->tests), NULL, err);
 }
 
 static bool add_runs(struct tc_campaign *campaign);
@@ -33,7 +25,7 @@ static void take_run(struct tc_campaign *campaign, const struct tc_batch_end *en
     struct list *list = campaign->state;
     list->taken++;
     if (end->state != TC_BATCH_ELSEWHERE) {
-        json_t *outcome = tc_outcome_take(end, read_seed(end->tests));
+        json_t *outcome = tc_outcome_take(end, tc_json_seed(end->tests));
         const bool is_last = list->taken == (uint64_t)tc_json_integer(campaign->spec, "times");
         if (tc_json_true(outcome, "can_narrow") && !tc_json_true(campaign->spec, "is_inside"))
             tc_outcome_narrow(campaign, tc_json_string(outcome, "seed"),
@@ -55,7 +47,7 @@ static bool add_runs(struct tc_campaign *campaign)
     const uint64_t times = (uint64_t)tc_json_integer(campaign->spec, "times"), before = list->added;
     for (; list->added < times && list->added < list->taken + AHEAD_MAX; list->added++) {
         char seed[24];
-        (void)snprintf(seed, sizeof seed, "0x%08" PRIx64, read_seed(campaign->spec) + list->added);
+        (void)snprintf(seed, sizeof seed, "0x%08" PRIx64, tc_json_seed(campaign->spec) + list->added);
         tc_campaign_add(campaign,
                         &(struct tc_test_batch){.name = seed,
                                                 .tests = json_pack("{ss}", "seed", seed),

@@ -5,7 +5,6 @@
 #include "proxy/base/random.h"
 #include "proxy/base/shell.h"
 #include "proxy/runner/triage/narrow.h"
-#include "proxy/runner/verdict.h"
 #include "reports/findings/known.h"
 #include "reports/out.h"
 #include "reports/page/html_links.h"
@@ -16,8 +15,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #define PRUNED                                                                                                         \
     "the gate deleted the messages, decisions, logs and plots of this run, because it passed; the command under "      \
@@ -159,7 +156,6 @@ json_t *tc_outcome_make_run(const struct tc_job *job, const json_t *words, uint6
 json_t *tc_outcome_take(const struct tc_batch_end *end, uint64_t seed)
 {
     json_t *outcome = end->outcome ? json_deep_copy(end->outcome) : json_object();
-    const json_t *findings = json_object_get(outcome, "findings");
     const bool is_stopped = end->state == TC_BATCH_NOT_RUN || end->state == TC_BATCH_CUT;
     if (end->state == TC_BATCH_FAILED)
         tc_json_set(outcome, "exit", json_integer(tc_error_exit(end->error.code)));
@@ -172,8 +168,8 @@ json_t *tc_outcome_take(const struct tc_batch_end *end, uint64_t seed)
     if (json_object_del(outcome, "dir") < 0)
         return outcome;
     tc_json_set_text(outcome, "directory", end->dir);
-    for (size_t i = 0; i < json_array_size(findings); i++)
-        tc_json_set_text(json_array_get(findings, i), "directory", end->dir);
+    TC_JSON_EACH (found, json_object_get(outcome, "findings"))
+        tc_json_set_text(found, "directory", end->dir);
     return outcome;
 }
 
@@ -206,8 +202,7 @@ json_t *tc_outcome_conclude(const struct tc_campaign *campaign, json_t *outcomes
     struct tc_parts parts = {0};
     tc_parts_add(&parts, TC_PART_HELD, false, campaign->is_partial);
     tc_parts_add(&parts, TC_PART_INTERRUPTED, false, tc_campaign_is_interrupted(campaign));
-    for (size_t i = 0; i < json_array_size(outcomes); i++) {
-        const json_t *outcome = json_array_get(outcomes, i);
+    TC_JSON_EACH (outcome, outcomes) {
         if (tc_outcome_weigh(outcome) == TC_PART_ERROR)
             tc_parts_add_error(&parts, (int)tc_json_integer(outcome, "exit"));
         else
@@ -228,12 +223,9 @@ static json_t *read_again(const struct tc_job *job, struct tc_error *err)
 
 static void take_amended(struct tc_campaign *campaign, const struct tc_batch_end *end)
 {
-    static const char *const amended[] = {"findings", "breaches", "summary"};
-    const json_t *findings = json_object_get(end->outcome, "findings");
-    for (size_t i = 0; i < json_array_size(findings); i++)
-        json_object_set(json_array_get(findings, i), "directory", json_object_get(end->owner, "directory"));
-    for (size_t i = 0; i < sizeof amended / sizeof *amended; i++)
-        json_object_set(end->owner, amended[i], json_object_get(end->outcome, amended[i]));
+    TC_JSON_EACH (found, json_object_get(end->outcome, "findings"))
+        tc_json_share(found, end->owner, "directory");
+    tc_json_share(end->owner, end->outcome, "findings breach summary");
 }
 
 static void take_narrowed(struct tc_campaign *campaign, const struct tc_batch_end *end)

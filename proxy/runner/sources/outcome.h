@@ -6,7 +6,7 @@
  *                 It is "violated" only for a breach that `findings` does not list
  *   text          why the status is not "passed"
  *   findings      as tc_found_write has them, each new or waived
- *   breaches      what describes a violation, the deciding one first: `finding`, `text`, `because`, `file`, `first_bad`
+ *   breach        what describes the deciding violation: `id`, `finding`, `text`, `because`, `file`, `first_bad`
  *   thresholds    the missed ones, each with its metric as `finding`, and a `text`
  *   omissions     the reason for each part that could not be tested. The part "" is the whole case
  *   unfit         why the attack was refused as not fitting the cluster
@@ -41,6 +41,7 @@
 
 #include "proxy/runner/verdict.h"
 #include "proxy/runner/work/source.h"
+#include "reports/json_items.h"
 
 extern const struct tc_test_source tc_list_source;
 

@@ -15,15 +15,6 @@ static bool is_open(const json_t *claim)
     return tc_json_is(claim, "outcome", "open") && !tc_json_true(claim, "waived");
 }
 
-static const json_t *find_open_claim(const json_t *result)
-{
-    const json_t *claims = json_object_get(result, "claims");
-    for (size_t i = 0; i < json_array_size(claims); i++)
-        if (is_open(json_array_get(claims, i)))
-            return json_array_get(claims, i);
-    return NULL;
-}
-
 /* A c:must or c:await that waited in vain may be due to a bug, which a pass with another seed would hide. */
 static bool is_about_situation(const json_t *result, const json_t *claim)
 {
@@ -34,10 +25,8 @@ static bool is_about_situation(const json_t *result, const json_t *claim)
 /* Evidence of an attack is open as long as its premise is. Findings and thresholds explain their broken claims. */
 static bool can_retry(const json_t *result, int exit_code)
 {
-    const json_t *claims = json_object_get(result, "claims");
     bool is_missed = false;
-    for (size_t i = 0; i < json_array_size(claims); i++) {
-        const json_t *claim = json_array_get(claims, i);
+    TC_JSON_EACH (claim, json_object_get(result, "claims")) {
         const bool is_met = tc_json_is(claim, "outcome", "shown") || tc_json_true(claim, "waived");
         if (is_met || tc_json_is(claim, "name", "evidence") || (exit_code < 3 && !is_open(claim)))
             continue;
@@ -48,48 +37,34 @@ static bool can_retry(const json_t *result, int exit_code)
     return is_missed;
 }
 
-/* A run without an attack must reach its end. The claims of the oracles are open after any early end. */
-static bool lacks_check(const json_t *result)
+/* The oracle that decided the verdict, so that a gate names the same one as the run's page; else the first that was
+ * violated. NULL: there is none. */
+static json_t *describe_breach(const json_t *result, const json_t *findings)
 {
-    const json_t *claims = json_object_get(result, "claims");
-    for (size_t i = 0; i < json_array_size(claims); i++) {
-        const json_t *claim = json_array_get(claims, i);
-        if (is_open(claim) && !tc_list_has("safety,progress,replicas,clients,evidence", tc_json_string(claim, "name")))
-            return true;
-    }
-    return !*tc_json_string(result, "attack");
-}
-
-/* The oracle that decided the verdict comes first, so that a gate names the same one as the run's page. */
-static json_t *list_breaches(const json_t *result)
-{
-    const json_t *oracles = json_object_get(result, "oracles"), *first = json_object_get(result, "first");
-    json_t *breaches = json_array();
-    for (size_t i = 0; i < json_array_size(oracles) && !tc_json_true(result, "as_expected"); i++) {
-        const json_t *oracle = json_array_get(oracles, i);
+    const json_t *first = json_object_get(result, "first"), *chosen = NULL;
+    TC_JSON_EACH (oracle, json_object_get(result, "oracles")) {
         const bool is_beyond = tc_json_beyond(result) && tc_json_is(oracle, "status", "expected");
-        if (!tc_json_is(oracle, "status", "violated") && !is_beyond)
-            continue;
-        const bool decides = tc_json_is(first, "oracle", tc_json_string(oracle, "name"));
-        const json_t *finding = decides ? first : json_array_get(json_object_get(oracle, "findings"), 0);
-        json_t *breach = json_object();
-        tc_json_set_text(breach, "finding", tc_json_string(oracle, "name"));
-        tc_json_set_text(breach, "text", tc_json_string(oracle, "reason"));
-        tc_json_set_text(breach, "text", tc_json_string(finding, "text"));
-        tc_json_set_text(breach, "because", tc_json_string(finding, "because"));
-        tc_json_set_text(breach, "file", tc_json_string(finding, "file"));
-        tc_json_set_text(breach, "first_bad", tc_json_string(json_object_get(result, "first_bad_decision"), "text"));
-        json_array_insert_new(breaches, decides ? 0 : json_array_size(breaches), breach);
+        const bool is_violated = tc_json_is(oracle, "status", "violated") || is_beyond;
+        if (is_violated && (!chosen || tc_json_is(first, "oracle", tc_json_string(oracle, "name"))))
+            chosen = oracle;
     }
-    return breaches;
+    const char *name = tc_json_string(chosen, "name");
+    if (!chosen || tc_json_true(result, "as_expected"))
+        return NULL;
+    if (!tc_json_is(first, "oracle", name))
+        first = json_array_get(json_object_get(chosen, "findings"), 0);
+    json_t *breach = json_pack("{ss ss}", "finding", name, "text", tc_json_string(chosen, "reason"));
+    for (const char *const *key = (const char *[]){"text", "because", "file", NULL}; *key; key++)
+        tc_json_set_text(breach, *key, tc_json_string(first, *key));
+    tc_json_share(breach, tc_json_find(findings, "oracle", name), "id");
+    tc_json_set_text(breach, "first_bad", tc_json_string(json_object_get(result, "first_bad_decision"), "text"));
+    return breach;
 }
 
-static json_t *list_thresholds(const json_t *result)
+static json_t *list_thresholds(const json_t *result, int exit_code)
 {
-    const json_t *thresholds = json_object_get(result, "thresholds");
     json_t *missed = json_array();
-    for (size_t i = 0; i < json_array_size(thresholds); i++) {
-        const json_t *item = json_array_get(thresholds, i);
+    TC_JSON_EACH (item, json_object_get(result, "thresholds")) {
         struct tc_buf text = {0};
         if (!tc_json_is_missed(item))
             continue;
@@ -98,30 +73,34 @@ static json_t *list_thresholds(const json_t *result)
         json_array_append_new(
             missed, json_pack("{ss so}", "finding", tc_json_string(item, "metric"), "text", tc_json_take_text(&text)));
     }
+    if (exit_code == 2 && json_array_size(missed) == 0)
+        json_array_append_new(missed, json_pack("{ss}", "text", tc_json_string(result, "sentence")));
     return missed;
 }
 
+/* A run without an attack must reach its end to come to its check. The claims of the oracles are open after any early
+ * end. */
 static void read_status(const json_t *result, int exit_code, json_t *outcome)
 {
-    const json_t *claim = find_open_claim(result);
     const bool is_listed = tc_json_find(json_object_get(outcome, "findings"), "state", "new");
-    const bool has_breach = json_array_size(json_object_get(outcome, "breaches")) > 0;
+    const bool is_unlisted = tc_json_has(outcome, "breach") && !is_listed;
     const bool is_explained = exit_code == 1 ? is_listed : exit_code == 2;
-    json_t *missed = json_object_get(outcome, "thresholds");
-    if (exit_code == 2 && json_array_size(missed) == 0)
-        json_array_append_new(missed, json_pack("{ss}", "text", tc_json_string(result, "sentence")));
-    tc_outcome_set_status(outcome, is_explained ? 0 : exit_code, tc_json_string(result, "sentence"));
-    if (has_breach && !is_listed) {
-        tc_outcome_set_status(outcome, 1, tc_json_string(result, "sentence"));
-    } else if (is_explained && claim) {
+    bool lacks_check = !*tc_json_string(result, "attack");
+    tc_outcome_set_status(outcome, is_unlisted ? 1 : is_explained ? 0 : exit_code, tc_json_string(result, "sentence"));
+    TC_JSON_EACH (claim, json_object_get(result, "claims")) {
+        const char *name = tc_json_string(claim, "name");
         TC_AUTO(tc_buf) text = {0};
+        if (!is_open(claim))
+            continue;
+        lacks_check |= !tc_list_has("safety,progress,replicas,clients,evidence", name);
         tc_buf_format(&text, "apart from its %s, the claim %s is open: %s", is_listed ? "known findings" : "quarantine",
-                      tc_json_string(claim, "name"), tc_json_string(claim, "text"));
-        tc_outcome_set_status(outcome, 3, tc_buf_get(&text));
+                      name, tc_json_string(claim, "text"));
+        if (is_explained && tc_json_is(outcome, "status", "passed"))
+            tc_outcome_set_status(outcome, 3, tc_buf_get(&text));
     }
     if (tc_json_is(outcome, "status", "inconclusive") && can_retry(result, exit_code))
         tc_json_set(outcome, "can_retry", json_true());
-    if (lacks_check(result))
+    if (lacks_check)
         tc_json_set(outcome, "lacks_check", json_true());
 }
 
@@ -129,28 +108,28 @@ static void read_status(const json_t *result, int exit_code, json_t *outcome)
 
 static void remark_claims(const json_t *result, json_t *outcome)
 {
-    const json_t *claims = json_object_get(result, "claims");
-    for (size_t i = 0; i < json_array_size(claims); i++) {
-        const json_t *claim = json_array_get(claims, i);
-        const char *name = tc_json_string(claim, "name");
-        const bool is_undecided = tc_json_is(claim, "outcome", "open");
-        const char *kind = is_undecided ? TC_REMARK_OPEN : TC_REMARK_BROKEN;
-        if (tc_json_true(claim, "waived"))
-            kind = is_undecided ? TC_REMARK_WAIVED : TC_REMARK_SET_ASIDE;
+    static const char *const kinds[2][2] = {{TC_REMARK_BROKEN, TC_REMARK_OPEN},
+                                            {TC_REMARK_SET_ASIDE, TC_REMARK_WAIVED}};
+    TC_JSON_EACH (claim, json_object_get(result, "claims"))
         if (!tc_json_is(claim, "outcome", "shown"))
-            tc_outcome_remark(outcome, kind, name, "%s: %s", name, tc_json_string(claim, "text"));
-    }
+            tc_outcome_remark(outcome, kinds[tc_json_true(claim, "waived")][tc_json_is(claim, "outcome", "open")],
+                              tc_json_string(claim, "name"), "%s: %s", tc_json_string(claim, "name"),
+                              tc_json_string(claim, "text"));
 }
 
 /* The note on a virtual run's speed differs in every run, and would bury the other remarks. */
-static void remark_notes(const json_t *result, json_t *outcome)
+static void read_notes(const json_t *result, json_t *outcome)
 {
     static struct tc_virtual record;
     const json_t *notes = json_object_get(result, "notes");
     TC_AUTO(tc_buf) text = {0};
-    for (size_t i = 0; i < json_array_size(notes); i++)
-        if (json_is_string(json_array_get(notes, i)) && tc_json_note_kind(result, i) != TC_NOTE_VIRTUAL_TIME)
-            tc_outcome_remark(outcome, TC_REMARK_NOTE, NULL, "%s", json_string_value(json_array_get(notes, i)));
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        const char *note = json_string_value(json_array_get(notes, i));
+        if (tc_json_note_kind(result, i) == TC_NOTE_UNRESTORED)
+            tc_json_set_text(outcome, "unrestored", note);
+        if (note && tc_json_note_kind(result, i) != TC_NOTE_VIRTUAL_TIME)
+            tc_outcome_remark(outcome, TC_REMARK_NOTE, NULL, "%s", note);
+    }
     for (size_t i = 0; tc_unexecuted_describe(result, i, &text); i++) {
         tc_outcome_remark(outcome, TC_REMARK_WARNING, NULL, "%s", tc_buf_get(&text));
         tc_buf_free(&text);
@@ -166,15 +145,14 @@ static void remark_notes(const json_t *result, json_t *outcome)
 static void read_oracles(const json_t *result, bool has_passed, json_t *outcome)
 {
     const json_t *oracles = json_object_get(result, "oracles");
-    json_t *judged = json_object();
+    json_t *judged = tc_outcome_open(outcome, "oracles", json_object);
     TC_AUTO(tc_buf) others = {0};
-    for (size_t i = 0; i < json_array_size(oracles); i++) {
-        const json_t *oracle = json_array_get(oracles, i);
+    TC_JSON_EACH (oracle, oracles) {
         const char *name = tc_json_string(oracle, "name"), *off = tc_json_string(oracle, "rules_off");
         const bool is_unjudged = tc_json_is(oracle, "status", "not judged");
         TC_AUTO(tc_buf) rules = {0};
         if (is_unjudged || tc_json_is(oracle, "status", "inconclusive"))
-            tc_buf_format(&others, "%s%s", others.len > 0 ? ", " : "", name);
+            tc_buf_format(&others, "%s%s", others.len > 0 ? ", " : ". Not tested: ", name);
         else
             tc_json_set(judged, name, json_string(off));
         tc_buf_format(&rules, "the rules that the protocol file turns off (%s)", off);
@@ -183,27 +161,20 @@ static void read_oracles(const json_t *result, bool has_passed, json_t *outcome)
         if (has_passed && is_unjudged && strcmp(name, "agreement") == 0)
             tc_outcome_remark(outcome, TC_REMARK_GAP, name, "%s: %s", name, tc_json_string(oracle, "reason"));
     }
-    if (json_array_size(oracles) > 0) {
-        tc_json_set(outcome, "oracles_judged", tc_json_count(json_object_size(judged)));
-        tc_json_set(outcome, "oracles_total", tc_json_count(json_array_size(oracles)));
-    }
-    tc_json_set_text(outcome, "unjudged", tc_buf_get(&others));
-    tc_json_set(outcome, "oracles", judged);
+    if (json_array_size(oracles) > 0)
+        tc_outcome_remark(outcome, TC_REMARK_JUDGED, NULL, "%zu of %zu oracles%s", json_object_size(judged),
+                          json_array_size(oracles), tc_buf_get(&others));
 }
 
 /* `shown_steps` lets a trial tell a step that has passed from one that is gone. */
 static void read_steps(const json_t *result, json_t *outcome)
 {
-    const json_t *steps = tc_steps_list(result);
-    json_t *shown = json_array();
+    json_t *shown = tc_outcome_open(outcome, "shown_steps", json_array);
     TC_AUTO(tc_buf) nearest = {0};
-    for (size_t i = 0; i < json_array_size(steps); i++) {
-        const json_t *step = json_array_get(steps, i);
+    TC_JSON_EACH (step, tc_steps_list(result))
         if (tc_step_has_outcome(step, "shown") && !tc_step_is_fault(step))
             json_array_append_new(shown,
                                   json_sprintf("%s %s", tc_json_string(step, "verb"), tc_json_string(step, "text")));
-    }
-    tc_json_set(outcome, "shown_steps", shown);
     if (!tc_json_is(outcome, "status", "inconclusive") && !tc_steps_read_finding(json_object_get(result, "first")))
         return;
     json_object_set_new(outcome, "step", tc_steps_locate(result));
@@ -223,24 +194,12 @@ static void store_summary(const json_t *result, json_t *outcome)
     tc_result_store_summary(outcome, &s);
 }
 
-static const char *find_unrestored(const json_t *result)
-{
-    const json_t *notes = json_object_get(result, "notes");
-    for (size_t i = 0; i < json_array_size(notes); i++)
-        if (tc_json_note_kind(result, i) == TC_NOTE_UNRESTORED)
-            return json_string_value(json_array_get(notes, i));
-    return NULL;
-}
-
 /* A validator has left, or lost power after evidence. Delegations move the powers of a real chain in every block. */
 static const char *find_punishment(const json_t *result)
 {
-    const json_t *changes = json_object_get(json_object_get(result, "validators"), "changes");
-    for (size_t i = 0; i < json_array_size(changes); i++) {
-        const json_t *change = json_array_get(changes, i);
+    TC_JSON_EACH (change, json_object_get(json_object_get(result, "validators"), "changes"))
         if (tc_json_integer(change, "evidence") > 0 || tc_json_integer(change, "after") == 0)
             return tc_json_string(change, "text");
-    }
     return NULL;
 }
 
@@ -253,22 +212,19 @@ json_t *tc_outcome_of_run(const json_t *result, int exit_code, const char *error
         return outcome;
     }
     if (exit_code != 0)
-        tc_json_set(outcome, "breaches", list_breaches(result));
+        json_object_set_new(outcome, "breach", describe_breach(result, json_object_get(outcome, "findings")));
     if (exit_code > 0 && exit_code <= 3)
-        tc_json_set(outcome, "thresholds", list_thresholds(result));
+        tc_json_set(outcome, "thresholds", list_thresholds(result, exit_code));
     read_status(result, exit_code, outcome);
     json_object_set(outcome, "claims", json_object_get(result, "claims"));
     json_object_set(outcome, "repeat", json_array_get(json_object_get(result, "repeat"), 0));
-    tc_json_set_text(outcome, "unrestored", find_unrestored(result));
     tc_json_set_text(outcome, "punishment", find_punishment(result));
     remark_claims(result, outcome);
-    remark_notes(result, outcome);
+    read_notes(result, outcome);
     read_oracles(result, exit_code == 0 && !json_is_object(json_object_get(result, "first")), outcome);
     read_steps(result, outcome);
     store_summary(result, outcome);
-    if (exit_code == 0 && json_array_size(json_object_get(outcome, "findings")) == 0) {
-        tc_json_set(outcome, "healthy", json_object());
-        tc_logged_add_healthy(json_object_get(outcome, "healthy"), result);
-    }
+    if (exit_code == 0 && json_array_size(json_object_get(outcome, "findings")) == 0)
+        tc_logged_add_healthy(tc_outcome_open(outcome, "healthy", json_object), result);
     return outcome;
 }

@@ -7,8 +7,6 @@
 #include "reports/result/result.h"
 #include "reports/result/violations.h"
 
-#include <stdlib.h>
-
 /* ---- probes ---- */
 
 /* Whether the question is open for want of a line that the result names. A line that is wrong is no such gap. */
@@ -44,6 +42,7 @@ static void read_questions(const json_t *result, const char *dir, json_t *outcom
 {
     json_auto_t *rest = json_deep_copy(result);
     TC_AUTO(tc_summary) summary = {0};
+    TC_AUTO(tc_buf) skipped = {0};
     int code = tc_result_exit_code(result);
     omit_questions(rest, outcome);
     const bool has_omissions = json_object_size(json_object_get(outcome, "omissions")) > 0;
@@ -55,6 +54,10 @@ static void read_questions(const json_t *result, const char *dir, json_t *outcom
                           tc_json_string(result, *tc_json_string(result, "error") ? "error" : "sentence"));
     tc_json_set(outcome, "exit", json_integer(code));
     tc_json_set(outcome, "remarks", tc_result_list_remarks(rest ? rest : result, dir));
+    tc_buf_format(&skipped, "%zu of %zu questions", (size_t)tc_probe_count(result, TC_ANSWER_SKIPPED),
+                  json_array_size(json_object_get(result, "questions")));
+    if (tc_probe_count(result, TC_ANSWER_SKIPPED) > 0)
+        tc_outcome_remark(outcome, TC_REMARK_GAP, tc_buf_get(&skipped), "%s were skipped", tc_buf_get(&skipped));
     if (code == 0 || has_omissions)
         tc_outcome_remark(outcome, TC_REMARK_NOTE, NULL, "%s", tc_json_string(result, "sentence"));
     tc_result_summarise(rest && tc_probe_has_answers(result) ? rest : result, dir, &summary);
@@ -86,13 +89,11 @@ json_t *tc_outcome_of_probe(const json_t *result, const char *dir)
     for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
         tc_json_set_text(outcome, copied[i], tc_json_string(result, copied[i]));
     tc_json_set_text(outcome, "replicas", tc_json_string(result, "subject"));
-    tc_json_set(outcome, "questions_total", tc_json_count(json_array_size(json_object_get(result, "questions"))));
-    tc_json_set(outcome, "questions_skipped", tc_json_count(tc_probe_count(result, TC_ANSWER_SKIPPED)));
     if (!tc_json_find(json_object_get(outcome, "findings"), "state", "new"))
         return outcome;
     json_auto_t *rest = tc_probe_without_findings(result);
     json_t *excused = tc_outcome_open(outcome, "excused", json_object);
-    tc_json_set(outcome, "breaches", json_pack("[o]", describe_failure(result)));
+    tc_json_set(outcome, "breach", describe_failure(result));
     read_questions(rest ? rest : result, dir, excused);
     json_object_set(outcome, "status", json_object_get(excused, "status"));
     return outcome;
@@ -110,19 +111,16 @@ json_t *tc_outcome_of_hunt(const json_t *result, const char *dir)
                           tc_json_string(rest, "why"));
     tc_json_set(outcome, "remarks", tc_result_list_remarks(result, dir));
     tc_hunt_add_effort(result, &effort);
-    tc_outcome_remark(outcome, TC_REMARK_NOTE, NULL, "seed 0x%08llx: %s",
-                      strtoull(tc_json_string(result, "seed"), NULL, 0), tc_buf_get(&effort));
+    tc_outcome_remark(outcome, TC_REMARK_NOTE, NULL, "seed 0x%08llx: %s", (unsigned long long)tc_json_seed(result),
+                      tc_buf_get(&effort));
     tc_found_read(json_object_get(outcome, "findings"), &list);
     tc_found_sort(&list);
-    for (uint32_t i = 0; i < list.count && tc_found_fails(&list.items[i]); i++) {
-        const struct tc_found *found = &list.items[i];
-        const json_t *violation = tc_json_find(json_object_get(result, "violations"), "id", tc_buf_get(&found->id));
-        json_t *breach = json_object();
-        for (const char *const *key = (const char *[]){"id", "text", "because", "first_bad", NULL}; *key; key++)
-            tc_json_set_text(breach, *key, tc_json_string(violation, *key));
-        tc_json_set_text(breach, "finding", tc_buf_get(&found->oracle));
-        tc_json_set_text(breach, "repeat", tc_buf_get(&found->repeat));
-        json_array_append_new(tc_outcome_open(outcome, "breaches", json_array), breach);
-    }
+    if (list.count == 0 || !tc_found_fails(list.items))
+        return outcome;
+    const json_t *violation = tc_json_find(json_object_get(result, "violations"), "id", tc_buf_get(&list.items->id));
+    json_t *breach = tc_outcome_open(outcome, "breach", json_object);
+    for (const char *const *key = (const char *[]){"id", "text", "because", "first_bad", NULL}; *key; key++)
+        tc_json_set_text(breach, *key, tc_json_string(violation, *key));
+    tc_json_set_text(breach, "repeat", tc_buf_get(&list.items->repeat));
     return outcome;
 }

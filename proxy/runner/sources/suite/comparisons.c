@@ -11,12 +11,12 @@
 #include "reports/words.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+
+#define LISTED_MAX (TC_DIFFERENCES_MAX / TC_GAUGES_MAX)
 
 /* A case in the worker, which need not free it. */
 struct compared {
-    const json_t *hint; /* `name`, and the outcomes of this build and of the other one */
+    const json_t *hint; /* see describe_case */
     json_t *result;     /* that the case gets */
     struct tc_runs runs[TC_BUILDS];
 };
@@ -24,11 +24,11 @@ struct compared {
 struct work {
     const struct tc_job *job;
     const char *kind;
-    struct compared *cases;
-    size_t count;
+    bool is_baseline;
+    struct tc_archive archive;
     /* The comparisons in which chance has a part, and their cases. They are judged together. */
-    struct tc_comparison *list;
-    size_t *listed;
+    struct tc_comparison list[LISTED_MAX + 1];
+    struct compared *listed[LISTED_MAX + 1];
     size_t list_count;
     size_t compared_count;
     struct tc_buf left_out, worse; /* cases, for the verdict of the baseline */
@@ -65,15 +65,14 @@ static int report_case(struct work *w, struct compared *one, const struct tc_com
 {
     char safe[TC_NAME_MAX], dir[2 * TC_RUN_PATH_MAX];
     const char *name = tc_json_string(one->hint, "name");
-    const bool is_baseline = strcmp(w->kind, TC_GATE_BASELINE) == 0;
     TC_AUTO(tc_buf) worse = {0}, sum = {0}, bound = {0};
     describe_worse(c, &worse);
     tc_compare_sum_up(c, &sum);
     tc_compare_list_bound(c, &bound);
     w->compared_count++;
-    if (is_baseline && bound.len > 0)
+    if (w->is_baseline && bound.len > 0)
         tc_outcome_remark(one->result, TC_REMARK_UNCOMPARED, "speed", "with the baseline: %s", tc_buf_get(&bound));
-    if (is_baseline && worse.len == 0)
+    if (w->is_baseline && worse.len == 0)
         return 0;
     tc_out_safe_name(name, safe, sizeof safe);
     (void)snprintf(dir, sizeof dir, "%s/compare-%s/%s", w->job->out_dir, safe, basename(w->job->dir));
@@ -85,7 +84,7 @@ static int report_case(struct work *w, struct compared *one, const struct tc_com
     }
     json_t *outcome = add_outcome(one->result, w->kind, worse.len > 0 ? 2 : 3, tc_buf_get(worse.len ? &worse : &sum));
     tc_json_set_text(outcome, "page", dir + strlen(w->job->out_dir));
-    if (worse.len > 0 && !tc_gate_find_quarantine(w->job->spec, name, w->kind))
+    if (worse.len > 0 && !tc_json_has(json_object_get(one->hint, "quarantine"), w->kind))
         tc_buf_format(&w->worse, "%s%s", w->worse.len > 0 ? ", " : "worse in ", name);
     return 0;
 }
@@ -106,7 +105,7 @@ static void list_timings(struct work *w, struct compared *one)
     } else if (base->count == 0 && tc_json_has(one->hint, "why")) {
         tc_error_set(&why, TC_EUSAGE, "no run of %s passed: %s", *names, tc_json_string(one->hint, "why"));
     } else if (tc_compare(&w->list[w->list_count], base, own, names, TC_COMPARE_TURNS, &why) == 0) {
-        w->listed[w->list_count++] = (size_t)(one - w->cases);
+        w->list_count++;
         return;
     }
     add_outcome(one->result, w->kind, 3, why.text);
@@ -137,18 +136,19 @@ static struct tc_runs *find_stored(const struct tc_archive *archive, const json_
     return NULL;
 }
 
-static int list_stored(struct work *w, struct compared *one, const struct tc_archive *archive, struct tc_error *err)
+static int list_stored(struct work *w, struct compared *one, struct tc_error *err)
 {
     const char *const names[2] = {tc_json_string(w->job->spec, "baseline"), "this build"};
     char why[TC_MISMATCH_MAX];
-    struct tc_runs *own = &one->runs[TC_BUILD_OWN], *stored = find_stored(archive, own->count ? own->first : NULL, why);
+    struct tc_runs *own = &one->runs[TC_BUILD_OWN],
+                   *stored = find_stored(&w->archive, own->count ? own->first : NULL, why);
     struct tc_comparison *c = &w->list[w->list_count];
     const struct tc_world *world = tc_world_of(tc_json_string(own->first, "world"));
     if (stored && world->can_repeat)
         tc_runs_match_seeds(stored, own);
     if (!stored || own->count == 0) {
         leave_out(w, one, stored ? "stored runs have other seeds" : why);
-    } else if (w->list_count == TC_DIFFERENCES_MAX / TC_GAUGES_MAX) {
+    } else if (w->list_count == LISTED_MAX) {
         leave_out(w, one, "too many cases with real processes");
     } else if (tc_compare(c, stored, own, names, TC_COMPARE_STORED, NULL) < 0) {
         leave_out(w, one, "no values that both have");
@@ -156,7 +156,7 @@ static int list_stored(struct work *w, struct compared *one, const struct tc_arc
         tc_compare_find_simulated(c);
         return report_case(w, one, c, err);
     } else {
-        w->listed[w->list_count++] = (size_t)(one - w->cases);
+        w->list_count++;
     }
     return 0;
 }
@@ -179,14 +179,20 @@ static json_t *sum_up(const struct work *w, bool lacks_runs)
 
 /* ---- the batch ---- */
 
-static int read_runs(struct compared *one, struct tc_error *err)
+static int list_case(struct work *w, const json_t *hint, json_t *result, struct tc_error *err)
 {
-    for (enum tc_build build = TC_BUILD_OWN; build < TC_BUILDS; build++) {
-        const json_t *dirs = json_array_get(json_object_get(one->hint, "dirs"), build);
-        for (size_t i = 0; i < json_array_size(dirs); i++)
-            if (tc_runs_add(&one->runs[build], json_string_value(json_array_get(dirs, i)), err) < 0)
+    struct compared *one = w->listed[w->list_count] = calloc(1, sizeof *one);
+    if (!one)
+        return tc_error_set(err, TC_EMEMORY, "out of memory");
+    one->hint = hint;
+    one->result = result;
+    for (enum tc_build build = TC_BUILD_OWN; build < TC_BUILDS; build++)
+        TC_JSON_EACH (dir, json_array_get(json_object_get(hint, "dirs"), build))
+            if (tc_runs_add(&one->runs[build], json_string_value(dir), err) < 0)
                 return err->code;
-    }
+    if (w->is_baseline)
+        return list_stored(w, one, err);
+    list_timings(w, one);
     return 0;
 }
 
@@ -194,43 +200,29 @@ static int read_runs(struct compared *one, struct tc_error *err)
 static json_t *compare_cases(const struct tc_job *job, struct tc_error *err)
 {
     static struct work w;
-    static struct tc_archive archive;
-    w = (struct work){.job = job, .kind = json_string_value(job->tests), .count = json_array_size(job->hints)};
-    w.cases = calloc(w.count + 1, sizeof *w.cases);
-    w.list = calloc(w.count + 1, sizeof *w.list);
-    w.listed = calloc(w.count + 1, sizeof *w.listed);
-    const bool is_baseline = strcmp(w.kind, TC_GATE_BASELINE) == 0;
     json_auto_t *results = json_object();
     bool lacks_runs = false;
-    int status = is_baseline ? tc_archive_read(&archive, tc_json_string(job->spec, "baseline"), err) : 0;
-    if (!w.cases || !w.list || !w.listed) {
-        tc_error_set(err, TC_EMEMORY, "out of memory");
+    w.job = job;
+    w.kind = json_string_value(job->tests);
+    w.is_baseline = strcmp(w.kind, TC_GATE_BASELINE) == 0;
+    if (w.is_baseline && tc_archive_read(&w.archive, tc_json_string(job->spec, "baseline"), err) < 0)
         return NULL;
-    }
-    for (size_t i = 0; status == 0 && i < w.count; i++) {
-        struct compared *one = &w.cases[i];
-        one->hint = json_array_get(job->hints, i);
-        one->result = tc_outcome_open(results, tc_json_string(one->hint, "name"), json_object);
-        status = read_runs(one, err);
-        if (status == 0 && is_baseline)
-            status = list_stored(&w, one, &archive, err);
-        else if (status == 0)
-            list_timings(&w, one);
-    }
-    if (status == 0)
-        status = tc_compare_find(w.list, w.list_count, err);
+    TC_JSON_EACH (hint, job->hints)
+        if (list_case(&w, hint, tc_outcome_open(results, tc_json_string(hint, "name"), json_object), err) < 0)
+            return NULL;
+    int status = tc_compare_find(w.list, w.list_count, err);
     for (size_t i = 0; status == 0 && i < w.list_count; i++) {
         const struct tc_comparison *c = &w.list[i];
         char why[TC_MISMATCH_MAX];
         (void)snprintf(why, sizeof why, "%zu stored and %zu new %s runs, %zu of each are needed", c->a->count,
                        c->b->count, tc_world_label(tc_json_string(c->b->first, "world")), c->runs_needed);
         lacks_runs |= !c->can_tell;
-        if (is_baseline && !c->can_tell)
-            leave_out(&w, &w.cases[w.listed[i]], why);
+        if (w.is_baseline && !c->can_tell)
+            leave_out(&w, w.listed[i], why);
         else
-            status = report_case(&w, &w.cases[w.listed[i]], c, err);
+            status = report_case(&w, w.listed[i], c, err);
     }
-    if (is_baseline)
+    if (w.is_baseline)
         tc_json_set(results, TC_GATE_BASELINE, sum_up(&w, lacks_runs));
     return status < 0 ? NULL : json_pack("{sO}", "cases", results);
 }
@@ -239,14 +231,12 @@ static json_t *compare_cases(const struct tc_job *job, struct tc_error *err)
 static void take_comparison(struct tc_campaign *campaign, const struct tc_batch_end *end)
 {
     const struct tc_gate *gate = campaign->state;
-    for (size_t i = 0; i < json_array_size(gate->cases) && end->state != TC_BATCH_ELSEWHERE; i++) {
-        json_t *c = json_array_get(gate->cases, i);
+    TC_JSON_EACH (c, end->state == TC_BATCH_ELSEWHERE ? NULL : gate->cases) {
         json_t *result = json_object_get(json_object_get(end->outcome, "cases"), tc_json_string(c, "name"));
-        const json_t *outcomes = json_object_get(result, "outcomes");
-        for (size_t k = 0; k < json_array_size(outcomes); k++)
-            if (tc_json_has(json_array_get(outcomes, k), "page"))
-                tc_json_set(json_array_get(outcomes, k), "directory",
-                            json_sprintf("%s/../..%s", end->dir, tc_json_string(json_array_get(outcomes, k), "page")));
+        TC_JSON_EACH (outcome, json_object_get(result, "outcomes"))
+            if (tc_json_has(outcome, "page"))
+                tc_json_set(outcome, "directory",
+                            json_sprintf("%s/../..%s", end->dir, tc_json_string(outcome, "page")));
         if (result)
             json_array_append(json_object_get(c, "plan"), result);
         else if (tc_json_is(c, "compares", json_string_value(end->tests)))
@@ -254,45 +244,42 @@ static void take_comparison(struct tc_campaign *campaign, const struct tc_batch_
     }
 }
 
-/* The timings of a run that failed on the other build would prove nothing. */
+/* `dirs` has the runs of each build. The timings of a run that failed on the other build would prove nothing. */
 static json_t *describe_case(const json_t *c)
 {
-    json_auto_t *units = tc_gate_list_units(c);
-    json_t *hint = json_pack("{ss sb s[[][]]}", "name", tc_json_string(c, "name"), "is_identical",
-                             tc_json_true(c, "is_identical"), "dirs");
-    for (size_t i = 0; i < json_array_size(units); i++) {
-        const json_t *unit = json_array_get(units, i), *outcome = json_array_get(json_object_get(unit, "outcomes"), 0);
+    json_t *hint = json_pack("{s[[][]]}", "dirs");
+    tc_json_share(hint, c, "name is_identical quarantine");
+    TC_JSON_EACH (unit, json_object_get(c, "plan")) {
+        const json_t *outcome = json_array_get(json_object_get(unit, "outcomes"), 0);
         const bool is_other = tc_json_true(unit, "other");
         if (is_other && tc_json_integer(outcome, "exit") != 0)
             tc_json_set_text(hint, "why", tc_json_string(outcome, tc_json_has(outcome, "text") ? "text" : "status"));
-        else if (!tc_json_has(unit, "retry"))
+        else if (!tc_json_true(unit, "is_retried"))
             json_array_append(json_array_get(json_object_get(hint, "dirs"), is_other),
                               json_object_get(outcome, "directory"));
     }
     return hint;
 }
 
+static bool add_comparison(struct tc_gate *gate, const char *kind)
+{
+    if (!tc_json_find(gate->cases, "compares", kind))
+        return false;
+    json_t *hints = json_array();
+    TC_JSON_EACH (c, gate->cases)
+        if (tc_json_has(c, "track") && (strcmp(kind, TC_GATE_BASELINE) == 0 || tc_json_is(c, "compares", kind)))
+            json_array_append_new(hints, describe_case(c));
+    tc_campaign_add(gate->campaign, &(struct tc_test_batch){.name = "comparison",
+                                                            .tests = json_string(kind),
+                                                            .hints = hints,
+                                                            .work = compare_cases,
+                                                            .take = take_comparison,
+                                                            .track = TC_GATE_COMPARED});
+    return true;
+}
+
 bool tc_gate_compare(struct tc_gate *gate)
 {
-    static const char *const kinds[] = {TC_GATE_TIMINGS, TC_GATE_BASELINE};
-    bool has_batches = false;
-    for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++) {
-        if (!tc_json_find(gate->cases, "compares", kinds[k]))
-            continue;
-        json_t *hints = json_array();
-        for (size_t i = 0; i < json_array_size(gate->cases); i++) {
-            const json_t *c = json_array_get(gate->cases, i);
-            const bool has_runs = tc_json_has(c, "track") && !tc_json_is(c, "compares", TC_GATE_BASELINE);
-            if (k == 0 ? tc_json_is(c, "compares", TC_GATE_TIMINGS) : has_runs)
-                json_array_append_new(hints, describe_case(c));
-        }
-        tc_campaign_add(gate->campaign, &(struct tc_test_batch){.name = "comparison",
-                                                                .tests = json_string(kinds[k]),
-                                                                .hints = hints,
-                                                                .work = compare_cases,
-                                                                .take = take_comparison,
-                                                                .track = TC_GATE_COMPARED});
-        has_batches = true;
-    }
-    return has_batches;
+    const bool has_timings = add_comparison(gate, TC_GATE_TIMINGS);
+    return add_comparison(gate, TC_GATE_BASELINE) || has_timings;
 }

@@ -7,7 +7,6 @@
 #include "reports/result_read.h"
 
 #include <stdio.h>
-#include <string.h>
 
 static struct tc_buf *begin_clause(struct tc_found *found)
 {
@@ -133,35 +132,33 @@ static void complete_entry(const struct tc_gate *gate, const struct tc_tracked *
         add_command(gate, tracked, "gate", &found->bisect);
 }
 
-static enum tc_row_verdict choose_verdict(const struct tc_found *found)
-{
-    if (found->state == TC_FOUND_INCONCLUSIVE || found->state == TC_FOUND_UNMARKED)
-        return TC_ROW_INCONCLUSIVE;
-    if (found->state == TC_FOUND_UNTESTED)
-        return TC_ROW_UNTESTED;
-    if (tc_found_fails(found))
-        return TC_ROW_VIOLATED;
-    return found->state == TC_FOUND_FIXED ? TC_ROW_PASSED : TC_ROW_KNOWN;
-}
-
 /* The case of a committed file fails for another finding of its trials, too. NULL: a shard has nothing to say. */
 static json_t *make_case(struct tc_gate *gate, const struct tc_tracked *tracked, const struct tc_found *found)
 {
+    static const enum tc_row_verdict verdicts[TC_FOUND_STATE_COUNT] = {[TC_FOUND_NEW] = TC_ROW_VIOLATED,
+                                                                       [TC_FOUND_RETURNED] = TC_ROW_VIOLATED,
+                                                                       [TC_FOUND_EXPIRED] = TC_ROW_VIOLATED,
+                                                                       [TC_FOUND_PRESENT] = TC_ROW_VIOLATED,
+                                                                       [TC_FOUND_INCONCLUSIVE] = TC_ROW_INCONCLUSIVE,
+                                                                       [TC_FOUND_UNMARKED] = TC_ROW_INCONCLUSIVE,
+                                                                       [TC_FOUND_KNOWN] = TC_ROW_KNOWN,
+                                                                       [TC_FOUND_UNTESTED] = TC_ROW_UNTESTED,
+                                                                       [TC_FOUND_WAIVED] = TC_ROW_KNOWN,
+                                                                       [TC_FOUND_FIXED] = TC_ROW_PASSED};
     const json_t *file = tracked->file;
     const struct tc_found *other = tc_found_get(&gate->findings, tc_json_string(file, "failing"));
     const bool fails_for_other = other && !tracked->rates.is_single;
     const struct tc_found *decisive = fails_for_other ? other : found;
     if (!decisive)
         return NULL;
-    const enum tc_row_verdict verdict = fails_for_other ? TC_ROW_VIOLATED : choose_verdict(found);
+    const enum tc_row_verdict verdict = fails_for_other ? TC_ROW_VIOLATED : verdicts[found->state];
     const bool has_status = verdict != TC_ROW_VIOLATED && decisive->status.len > 0;
     json_t *run = tc_row_make_run(verdict, tc_buf_get(has_status ? &decisive->status : &decisive->headline));
     json_t *test = json_pack("{ss ss ss ss ss ss s[] s[]}", "name", tc_json_string(file, "case"), "scenario",
                              tc_json_string(file, "name"), "protocol", "", "world", tc_json_string(file, "world"),
                              "file", tc_json_string(file, "path"), "verdict", "passed", "remarks", "results");
-    tc_json_set_text(run, "seed", tc_json_string(file, "seed"));
+    tc_json_share(run, file, "seed directory");
     tc_json_set(run, "seconds", json_real(tracked->rates.seconds));
-    tc_json_set_text(run, "directory", tc_json_string(file, "directory"));
     tc_json_set_text(run, "finding", tc_buf_get(&decisive->oracle));
     tc_json_set_text(run, "id", tc_buf_get(&decisive->id));
     tc_json_set_text(run, "repeat", tc_buf_get(&decisive->repeat));
@@ -182,8 +179,7 @@ static void quote_logs(const struct tc_gate *gate, struct tc_found *found)
 
 void tc_gate_conclude_findings(struct tc_gate *gate, json_t *tests)
 {
-    for (uint32_t i = 0; i < gate->tracked_count; i++) {
-        struct tc_tracked *tracked = gate->tracked[i];
+    for (struct tc_tracked *tracked = gate->tracked; tracked; tracked = tracked->later) {
         struct tc_found *found = tc_tracked_get_entry(gate, tracked);
         if (!tracked->rates.is_seen && !gate->campaign->is_partial)
             found = add_absent(gate, tracked);
@@ -205,12 +201,10 @@ void tc_gate_conclude_findings(struct tc_gate *gate, json_t *tests)
 void tc_gate_offer(struct tc_gate *gate)
 {
     char line[TC_SHELL_LINE_MAX];
-    const json_t *omissions = json_object_get(gate->result, "omissions");
     bool has_all = false;
     (void)snprintf(line, sizeof line, "%s", tc_json_string(gate->spec, "accept"));
-    for (size_t i = 0; i < json_array_size(omissions); i++)
-        has_all |= !tc_json_true(json_array_get(omissions, i), "named") &&
-                   !tc_json_has(json_array_get(omissions, i), "finding");
+    TC_JSON_EACH (omission, json_object_get(gate->result, "omissions"))
+        has_all |= !tc_json_true(omission, "named") && !tc_json_has(omission, "finding");
     for (uint32_t i = 0; i < gate->findings.count; i++) {
         const struct tc_found *found = &gate->findings.items[i];
         const bool is_new = found->state == TC_FOUND_NEW && found->name.len > 0;

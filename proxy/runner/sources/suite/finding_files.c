@@ -12,7 +12,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 #include <zlib.h>
 
@@ -31,8 +30,8 @@ static bool is_file(const char *word)
 static bool is_in_run(const char *word, const json_t *dirs)
 {
     char path[TC_PATH_MAX];
-    for (size_t i = 0; i < json_array_size(dirs); i++)
-        if (tc_finding_relate(json_string_value(json_array_get(dirs, i)), word, path) && tc_has_prefix(path, "./"))
+    TC_JSON_EACH (dir, dirs)
+        if (tc_finding_relate(json_string_value(dir), word, path) && tc_has_prefix(path, "./"))
             return true;
     return false;
 }
@@ -40,8 +39,8 @@ static bool is_in_run(const char *word, const json_t *dirs)
 uint32_t tc_finding_sum_scripts(const json_t *words, const char *own)
 {
     unsigned long sum = 0;
-    for (size_t i = 0; i < json_array_size(words); i++) {
-        const char *word = json_string_value(json_array_get(words, i)), *suffix = strrchr(word, '.');
+    TC_JSON_EACH (item, words) {
+        const char *word = json_string_value(item), *suffix = strrchr(word, '.');
         TC_AUTO(tc_source) source = {0};
         if (suffix && strcmp(suffix, ".lua") == 0 && strcmp(word, own) != 0 && tc_source_read(word, &source, NULL) == 0)
             for (const struct tc_token *token = source.tokens; token < source.tokens + source.token_count; token++)
@@ -110,8 +109,8 @@ json_t *tc_finding_draft(const json_t *spec, const json_t *hints, struct tc_erro
         return NULL;
     bool has_paths = tc_finding_relate(committed, *cluster ? cluster : ".", path);
     tc_json_set_text(draft, "place", *cluster ? path : NULL);
-    for (size_t i = 0; i < json_array_size(attack); i++) {
-        const char *word = json_string_value(json_array_get(attack, i));
+    TC_JSON_EACH (item, attack) {
+        const char *word = json_string_value(item);
         const bool is_own = *word && strcmp(word, file.path) == 0, is_path = !is_own && is_file(word);
         has_paths &= !is_path || tc_finding_relate(committed, word, path);
         tc_argv_add(json_object_get(draft, "command"), is_own ? TC_FINDING_SELF : is_path ? path : word, NULL);
@@ -168,7 +167,7 @@ static void add_text(const struct tc_tracked *tracked, const char *base, struct 
     if (tc_json_integer(file, "scripts") != 0)
         tc_buf_format(out, "  scripts = 0x%08" PRIx32 ", -- their checksum\n",
                       (uint32_t)tc_json_integer(file, "scripts"));
-    tc_buf_format(out, "  seed    = 0x%llx,\n", strtoull(tc_json_string(file, "seed"), NULL, 0));
+    tc_buf_format(out, "  seed    = 0x%" PRIx64 ",\n", tc_json_seed(file));
     tc_buf_format(out, "  repeats = { shown = %u, runs = %u }, -- with other seeds\n", rate.shown, rate.runs);
     add_list(out, "needs", needs, " -- it excuses only runs that had such faults");
     tc_buf_format(out, "  format  = %d,\n}\n%s", tc_format_number(TC_FORMAT_FINDING), tc_json_string(file, "script"));

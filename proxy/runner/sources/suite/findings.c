@@ -3,6 +3,7 @@
 
 #include "oracles/facts/oracle.h"
 #include "proxy/base/words.h"
+#include "proxy/base/worlds.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -14,7 +15,11 @@
 /* Takes over the reference. NULL: there is no room, or no file. */
 static struct tc_tracked *add_tracked(struct tc_gate *gate, json_t *file)
 {
-    struct tc_tracked *tracked = file && gate->tracked_count < TC_FOUND_MAX ? calloc(1, sizeof *tracked) : NULL;
+    struct tc_tracked **end = &gate->tracked;
+    uint32_t count = 0;
+    for (; *end; count++)
+        end = &(*end)->later;
+    struct tc_tracked *tracked = *end = file && count < TC_FOUND_MAX ? calloc(1, sizeof *tracked) : NULL;
     if (!tracked) {
         gate->findings.is_incomplete = true;
         json_decref(file);
@@ -23,16 +28,14 @@ static struct tc_tracked *add_tracked(struct tc_gate *gate, json_t *file)
     tracked->file = file;
     tracked->pending = json_array();
     tracked->rates.is_single = tc_json_true(gate->spec, "is_single");
-    tracked->rates.has_base = tc_json_has(gate->spec, "against") && tc_json_true(file, "has_processes");
-    gate->tracked[gate->tracked_count++] = tracked;
+    tracked->rates.has_base =
+        tc_json_has(gate->spec, "against") && tc_world_of(tc_json_string(file, "world"))->has_processes;
     return tracked;
 }
 
 void tc_gate_track(struct tc_gate *gate)
 {
-    const json_t *files = json_object_get(gate->spec, "known");
-    for (size_t i = 0; i < json_array_size(files); i++) {
-        const json_t *file = json_array_get(files, i);
+    TC_JSON_EACH (file, json_object_get(gate->spec, "known")) {
         struct tc_tracked *tracked = add_tracked(gate, json_deep_copy(file));
         if (!tracked)
             return;
@@ -89,18 +92,25 @@ static bool had_cause(const char *id, const char *stored)
     return strcmp(earlier, stored) == 0;
 }
 
-void tc_tracked_migrate(struct tc_tracked *tracked, const json_t *outcome)
+static void migrate_file(struct tc_tracked *tracked, const json_t *findings)
 {
-    const json_t *findings = json_object_get(outcome, "findings");
     const char *cause = tc_json_string(tracked->file, "cause");
-    const json_t *found = tc_json_find(findings, "id", cause);
-    for (size_t i = 0; !found && tc_json_integer(tracked->file, "format") == 1 && i < json_array_size(findings); i++)
-        if (had_cause(tc_json_string(json_array_get(findings, i), "id"), cause))
-            found = json_array_get(findings, i);
-    if (!found || tracked->needs != 0 || !tracked->rates.is_committed)
+    const json_t *own = tc_json_find(findings, "id", cause);
+    TC_JSON_EACH (found, findings)
+        if (!own && tc_json_integer(tracked->file, "format") == 1 && had_cause(tc_json_string(found, "id"), cause))
+            own = found;
+    if (!own || tracked->needs != 0)
         return;
-    tracked->needs = tc_found_read_mixes(found);
-    tc_json_set_text(tracked->file, "cause", tc_json_string(found, "id"));
+    tracked->needs = tc_found_read_mixes(own);
+    tc_json_set_text(tracked->file, "cause", tc_json_string(own, "id"));
+}
+
+void tc_gate_migrate(struct tc_gate *gate)
+{
+    for (struct tc_tracked *t = gate->tracked; t && t->rates.is_committed; t = t->later)
+        TC_JSON_EACH (trial, t->pending)
+            TC_JSON_EACH (outcome, json_object_get(trial, "outcomes"))
+                migrate_file(t, json_object_get(outcome, "findings"));
 }
 
 /* ---- the file that fits a finding ---- */
@@ -122,8 +132,7 @@ static bool fits(const struct tc_tracked *tracked, const struct tc_found *found,
 static struct tc_tracked *find_tracked(const struct tc_gate *gate, const struct tc_found *found, const char *subject)
 {
     struct tc_tracked *best = NULL;
-    for (uint32_t i = 0; i < gate->tracked_count; i++) {
-        struct tc_tracked *tracked = gate->tracked[i];
+    for (struct tc_tracked *tracked = gate->tracked; tracked; tracked = tracked->later) {
         if (!fits(tracked, found, subject))
             continue;
         const bool is_beaten = best && (tc_tracked_get_state(gate, best) != TC_FOUND_KNOWN ||
@@ -137,18 +146,21 @@ static struct tc_tracked *find_tracked(const struct tc_gate *gate, const struct 
 /* A trial has none of the suite's settings, but must not fail for what they waive. */
 static bool is_waived(const struct tc_gate *gate, const struct tc_found *found, const char *subject)
 {
-    const char *names = tc_json_string(json_object_get(gate->spec, "waived"), subject);
-    return tc_list_has(names, tc_buf_get(&found->oracle)) || tc_list_has(names, tc_buf_get(&found->rule));
+    TC_JSON_EACH (c, gate->cases) {
+        const json_t *names = tc_json_is(c, "subject", subject) ? json_object_get(c, "waivers") : NULL;
+        if (tc_json_has(names, tc_buf_get(&found->oracle)) || tc_json_has(names, tc_buf_get(&found->rule)))
+            return true;
+    }
+    return false;
 }
 
 /* A file of format 1 may fit once its own attack has run, so it counts for every cause that it can turn out to have. */
 static bool may_be_known(const struct tc_gate *gate, const struct tc_found *found, const char *subject)
 {
     const struct tc_tracked *tracked = find_tracked(gate, found, subject);
-    for (uint32_t i = 0; !tracked && i < gate->tracked_count; i++)
-        if (gate->tracked[i]->needs == 0 &&
-            had_cause(tc_buf_get(&found->id), tc_json_string(gate->tracked[i]->file, "cause")))
-            tracked = gate->tracked[i];
+    for (const struct tc_tracked *t = gate->tracked; t && !tracked; t = t->later)
+        if (t->needs == 0 && had_cause(tc_buf_get(&found->id), tc_json_string(t->file, "cause")))
+            tracked = t;
     return tracked && tc_tracked_get_state(gate, tracked) == TC_FOUND_KNOWN;
 }
 
@@ -194,8 +206,8 @@ static bool add_words(char *name, const char *text)
 
 static bool is_name_taken(const struct tc_gate *gate, const char *name)
 {
-    for (uint32_t i = 0; i < gate->tracked_count; i++)
-        if (tc_json_is(gate->tracked[i]->file, "name", name))
+    for (const struct tc_tracked *t = gate->tracked; t; t = t->later)
+        if (tc_json_is(t->file, "name", name))
             return true;
     return tc_json_has(json_object_get(gate->spec, "taken"), name);
 }
@@ -217,30 +229,21 @@ static void choose_name(const struct tc_gate *gate, const struct tc_found *found
     }
 }
 
-/* `origin` is the case or the tried file, which has the replicas. It takes over the words of that run. */
+/* `origin` is the case or the tried file, which has the replicas. `words` are those of its run. */
 static struct tc_tracked *track_new(struct tc_gate *gate, const struct tc_found *found, const json_t *origin,
                                     json_t *words)
 {
-    static const char *const copied[] = {"subject", "cluster", "protocol", "world", "has_processes"};
     char name[TC_NAME_MAX];
     choose_name(gate, found, name);
-    json_t *file = json_pack("{ss so so sb s{so s[] sO*}}", "name", name, "cause", tc_json_text(tc_buf_get(&found->id)),
+    json_t *file = json_pack("{ss so so sb s{sO s[] sO*}}", "name", name, "cause", tc_json_text(tc_buf_get(&found->id)),
                              "path", json_sprintf("%s/" TC_GATE_FINDINGS "/%s.lua", gate->campaign->dir, name),
                              "can_try", tc_json_true(origin, "can_measure"), "hints", "words", words, "dirs", "cluster",
                              json_object_get(origin, "cluster"));
-    for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
-        json_object_set(file, copied[i], json_object_get(origin, copied[i]));
-    json_object_set(file, "can_measure", json_object_get(origin, "can_measure"));
+    tc_json_share(file, origin, "subject cluster protocol world can_measure");
     return add_tracked(gate, file);
 }
 
 /* ---- the findings of an outcome ---- */
-
-/* A changed reaction has no file, because an update of the map accepts it. */
-static bool can_have_file(const struct tc_found *found)
-{
-    return found->state != TC_FOUND_WAIVED && !tc_has_prefix(tc_buf_get(&found->id), TC_FOUND_CHANGED);
-}
 
 static void mark_seen(const struct tc_gate *gate, struct tc_tracked *tracked, const json_t *outcome,
                       struct tc_found *found)
@@ -254,60 +257,40 @@ static void mark_seen(const struct tc_gate *gate, struct tc_tracked *tracked, co
     tracked->needs = tc_mixes_reduce(tracked->needs | found->mixes);
     json_array_append(json_object_get(json_object_get(tracked->file, "hints"), "dirs"),
                       json_object_get(outcome, "directory"));
-    for (uint32_t i = 0; found->status.len == 0 && i < gate->tracked_count; i++)
-        if (gate->tracked[i]->rates.is_committed &&
-            has_cause(gate->tracked[i], found, tc_json_string(tracked->file, "subject")))
+    for (const struct tc_tracked *t = gate->tracked; t && found->status.len == 0; t = t->later)
+        if (t->rates.is_committed && has_cause(t, found, tc_json_string(tracked->file, "subject")))
             tc_buf_format(&found->status,
                           "%s has this cause, but needs faults that had not taken place here, or were over",
-                          tc_json_string(gate->tracked[i]->file, "path"));
+                          tc_json_string(t->file, "path"));
 }
 
-void tc_gate_classify(struct tc_gate *gate, const json_t *c, const json_t *unit, json_t *outcome)
+/* A changed reaction has no file, because an update of the map accepts it. */
+bool tc_gate_classify(struct tc_gate *gate, const json_t *origin, struct tc_tracked *tried, json_t *words,
+                      json_t *outcome)
 {
     TC_AUTO(tc_found_list) list = {0};
+    const char *subject = tc_json_string(origin, "subject");
+    bool has_added = false;
     json_object_update(gate->healthy, json_object_get(outcome, "healthy"));
     tc_found_read(json_object_get(outcome, "findings"), &list);
-    for (uint32_t i = 0; i < list.count; i++) {
-        struct tc_found *found = &list.items[i];
-        tc_found_add_case(found, tc_json_string(c, "name"));
-        if (!can_have_file(found))
+    for (struct tc_found *found = list.items; found && found < list.items + list.count; found++) {
+        const bool is_own = tried && tried->rates.is_committed && fits(tried, found, subject);
+        struct tc_tracked *tracked = is_own ? tried : find_tracked(gate, found, subject);
+        if (tried && !tracked && is_waived(gate, found, subject))
+            found->state = TC_FOUND_WAIVED;
+        if (!tried || !tracked)
+            tc_found_add_case(found, tc_json_string(origin, tried ? "case" : "name"));
+        if (found->state == TC_FOUND_WAIVED || tc_has_prefix(tc_buf_get(&found->id), TC_FOUND_CHANGED))
             continue;
-        struct tc_tracked *tracked = find_tracked(gate, found, tc_json_string(c, "subject"));
-        if (!tracked)
-            tracked = track_new(gate, found, c, tc_gate_list_words(gate, c, unit));
-        if (tracked)
+        if (tracked || (tracked = track_new(gate, found, origin, words)))
             mark_seen(gate, tracked, outcome, found);
     }
     tc_found_sort(&list);
     tc_json_set(outcome, "classified", tc_found_write(&list));
-    for (uint32_t i = 0; i < list.count; i++)
-        tc_found_add(&gate->findings, &list.items[i]);
-}
-
-bool tc_gate_classify_trial(struct tc_gate *gate, struct tc_tracked *tried, const json_t *trial, const json_t *outcome)
-{
-    TC_AUTO(tc_found_list) list = {0};
-    const char *subject = tc_json_string(tried->file, "subject");
-    bool has_added = false;
-    json_object_update(gate->healthy, json_object_get(outcome, "healthy"));
-    tc_found_read(json_object_get(outcome, "findings"), &list);
-    tc_found_sort(&list);
-    for (uint32_t i = 0; i < list.count; i++) {
-        struct tc_found *found = &list.items[i];
-        const bool is_own = tried->rates.is_committed && fits(tried, found, subject);
-        struct tc_tracked *tracked = is_own ? tried : find_tracked(gate, found, subject);
-        if (found->state == TC_FOUND_WAIVED || (!tracked && is_waived(gate, found, subject)))
-            continue;
-        if (!tracked && can_have_file(found)) {
-            tracked = track_new(gate, found, tried->file, json_incref(json_object_get(trial, "words")));
-            tc_found_add_case(found, tc_json_string(tried->file, "case"));
-        }
-        if (tracked)
-            mark_seen(gate, tracked, outcome, found);
-        if (tc_found_fails(found) && !tc_json_has(tried->file, "failing"))
-            tc_json_set_text(tried->file, "failing", tc_buf_get(&found->id));
-        if (!tc_found_has(&gate->findings, found))
+    if (tried && list.count > 0 && tc_found_fails(list.items) && !tc_json_has(tried->file, "failing"))
+        tc_json_set_text(tried->file, "failing", tc_buf_get(&list.items->id));
+    for (struct tc_found *found = list.items; found && found < list.items + list.count; found++)
+        if (!tried || (found->state != TC_FOUND_WAIVED && !tc_found_has(&gate->findings, found)))
             has_added |= tc_found_add(&gate->findings, found) != NULL;
-    }
     return has_added;
 }

@@ -9,21 +9,15 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define SEED_STEP 1000 /* from a run to its retry: more than a case has seeds */
-
-static uint64_t read_seed(const json_t *object)
-{
-    return strtoull(tc_json_string(object, "seed"), NULL, 0);
-}
 
 /* ---- nested commands ---- */
 
 json_t *tc_gate_list_words(const struct tc_gate *gate, const json_t *c, const json_t *unit)
 {
     json_t *words = json_deep_copy(json_object_get(c, "words"));
-    tc_argv_add_seed(words, read_seed(unit));
+    tc_argv_add_seed(words, tc_json_seed(unit));
     if (tc_json_true(unit, "other"))
         tc_argv_add(words, "--program", tc_json_string(gate->spec, "against"));
     return words;
@@ -32,15 +26,14 @@ json_t *tc_gate_list_words(const struct tc_gate *gate, const json_t *c, const js
 /* A command that has read its files may withhold a value that the suite shows. */
 static void add_settings(const json_t *words, json_t *withheld)
 {
-    for (size_t i = 1; i < json_array_size(words); i++) {
-        const char *before = json_string_value(json_array_get(words, i - 1));
-        const char *word = json_string_value(json_array_get(words, i));
+    const char *before = "";
+    TC_JSON_EACH (item, words) {
+        const char *word = json_is_string(item) ? json_string_value(item) : "";
         TC_AUTO(tc_buf) key = {0};
-        if (!before || !word || strcmp(before, "--set") != 0)
-            continue;
         tc_buf_format(&key, "%.*s=" TC_SHELL_WITHHELD, (int)strcspn(word, "="), word);
-        if (strcmp(word, tc_buf_get(&key)) != 0)
-            json_object_set_nocheck(withheld, tc_buf_get(&key), json_array_get(words, i));
+        if (strcmp(before, "--set") == 0 && strcmp(word, tc_buf_get(&key)) != 0)
+            json_object_set_nocheck(withheld, tc_buf_get(&key), item);
+        before = word;
     }
 }
 
@@ -71,7 +64,7 @@ static json_t *reduce_search(const struct tc_gate *gate, const struct tc_batch_e
     }
     tc_json_set_text(outcome, "directory", end->dir);
     tc_json_set(outcome, "seconds", json_real(end->seconds));
-    tc_json_set(outcome, "seed", json_sprintf("0x%08" PRIx64, read_seed(end->owner)));
+    tc_json_share(outcome, end->owner, "seed");
     return outcome;
 }
 
@@ -98,10 +91,8 @@ void tc_gate_take_command(struct tc_gate *gate, const struct tc_batch_end *end, 
     else if (end->outcome)
         tc_json_set(unit, "outcomes", json_pack("[o]", reduce_search(gate, end)));
     else if (end->state != TC_BATCH_ELSEWHERE)
-        tc_json_set(unit, "outcomes", json_pack("[o]", tc_outcome_take(end, read_seed(unit))));
-    const json_t *outcomes = json_object_get(unit, "outcomes");
-    for (size_t i = 0; i < json_array_size(outcomes); i++) {
-        json_t *outcome = json_array_get(outcomes, i);
+        tc_json_set(unit, "outcomes", json_pack("[o]", tc_outcome_take(end, tc_json_seed(unit))));
+    TC_JSON_EACH (outcome, json_object_get(unit, "outcomes")) {
         const bool has_news =
             !tc_json_true(unit, "other") && tc_gate_show_news(gate, outcome, subject, tc_json_has(unit, "of"));
         if (tc_json_is(outcome, "status", "not run"))
@@ -112,16 +103,6 @@ void tc_gate_take_command(struct tc_gate *gate, const struct tc_batch_end *end, 
 }
 
 /* ---- cases ---- */
-
-json_t *tc_gate_list_units(const json_t *c)
-{
-    const json_t *plan = json_object_get(c, "plan");
-    json_t *units = json_array();
-    for (size_t i = 0; i < json_array_size(plan); i++)
-        for (json_t *unit = json_array_get(plan, i); unit; unit = json_object_get(unit, "retry"))
-            json_array_append(units, unit);
-    return units;
-}
 
 /* Whether nothing is wrong with it, except that the situation of its attack did not arise. */
 static bool has_missed(const json_t *outcome)
@@ -144,17 +125,22 @@ static void take_unit(struct tc_campaign *campaign, const struct tc_batch_end *e
     const size_t at = (size_t)tc_json_integer(unit, "at");
     const json_t *c = json_array_get(gate->cases, at);
     tc_gate_take_command(gate, end, tc_json_string(c, "name"), tc_json_string(c, "subject"));
-    const json_t *outcomes = json_object_get(unit, "outcomes");
     const json_int_t attempt = tc_json_integer(unit, "attempt");
+    json_t *plan = json_object_get(c, "plan"), *outcomes = json_object_get(unit, "outcomes");
     bool retries = json_array_size(outcomes) > 0 && attempt < tc_json_integer(gate->spec, "repeats");
-    for (size_t i = 0; i < json_array_size(outcomes); i++)
-        retries &= has_missed(json_array_get(outcomes, i));
+    TC_JSON_EACH (outcome, outcomes)
+        retries &= has_missed(outcome);
     if (!retries || tc_json_true(unit, "other") || tc_campaign_get_stop(campaign))
         return;
-    tc_json_set(unit, "retry",
-                json_pack("{so sI sI}", "seed", json_sprintf("0x%08" PRIx64, read_seed(unit) + SEED_STEP), "attempt",
-                          attempt + 1, "rank", (json_int_t)tc_json_integer(unit, "rank")));
-    add_unit(gate, at, json_object_get(unit, "retry"));
+    json_t *retry = json_pack("{so sI sO}", "seed", json_sprintf("0x%08" PRIx64, tc_json_seed(unit) + SEED_STEP),
+                              "attempt", attempt + 1, "rank", json_object_get(unit, "rank"));
+    size_t place = 0;
+    while (json_array_get(plan, place) != unit)
+        place++;
+    if (json_array_insert_new(plan, place + 1, retry) < 0)
+        return;
+    tc_json_set(unit, "is_retried", json_true());
+    add_unit(gate, at, retry);
 }
 
 static void add_unit(struct tc_gate *gate, size_t at, json_t *unit)
@@ -165,7 +151,9 @@ static void add_unit(struct tc_gate *gate, size_t at, json_t *unit)
     TC_AUTO(tc_buf) name = {0};
     tc_buf_format(&name, "%s, %s%s%s", tc_json_string(c, "name"), tc_json_string(unit, "seed"),
                   tc_json_true(unit, "other") ? ", base" : "", is_retry ? ", retry" : "");
-    json_array_extend(words, json_object_get(c, "options"));
+    tc_argv_add(words, "--quiet", NULL);
+    if (!tc_json_true(c, "is_search") && !tc_json_true(gate->spec, "keeps_files"))
+        tc_argv_add(words, "--drop-logs", NULL);
     tc_json_set(unit, "at", tc_json_count(at));
     const struct tc_test_batch batch = {.name = tc_buf_get(&name),
                                         .tests = words,
@@ -186,12 +174,11 @@ static int write_known(const struct tc_gate *gate, struct tc_error *err)
     static char path[TC_SUBPATH_MAX];
     TC_AUTO(tc_buf) text = {0};
     tc_known_reset();
-    for (uint32_t i = 0; i < gate->tracked_count && !tc_json_true(gate->spec, "is_single"); i++)
-        if (tc_tracked_get_state(gate, gate->tracked[i]) == TC_FOUND_KNOWN)
-            tc_known_add(tc_json_string(gate->tracked[i]->file, "cause"));
-    json_t *ids = tc_known_get_all();
-    for (void *item = json_object_iter(ids); item; item = json_object_iter_next(ids, item))
-        tc_buf_format(&text, "%s\n", json_object_iter_key(item));
+    for (const struct tc_tracked *t = gate->tracked; t && !tc_json_true(gate->spec, "is_single"); t = t->later)
+        if (tc_tracked_get_state(gate, t) == TC_FOUND_KNOWN)
+            tc_known_add(tc_json_string(t->file, "cause"));
+    TC_JSON_KEYS (id, tc_known_get_all())
+        tc_buf_format(&text, "%s\n", id);
     (void)snprintf(path, sizeof path, "%s/" TC_FILES_KNOWN, gate->campaign->dir);
     tc_known_set_path(path);
     return tc_out_file(gate->campaign->dir, TC_FILES_KNOWN, &text, err);
@@ -200,7 +187,6 @@ static int write_known(const struct tc_gate *gate, struct tc_error *err)
 /* Returns whether it has added a batch. */
 static bool begin_gate(struct tc_gate *gate, struct tc_campaign *campaign)
 {
-    static const char *const copied[] = {"name", "command", "started", "date", "seed", "notes", "untested"};
     struct tc_error err = {0};
     bool has_units = false;
     gate->campaign = campaign;
@@ -208,30 +194,31 @@ static bool begin_gate(struct tc_gate *gate, struct tc_campaign *campaign)
     gate->cases = json_deep_copy(json_object_get(gate->spec, "cases"));
     gate->trials = json_object();
     gate->healthy = json_object();
-    gate->result = json_pack("{ss si ss s[]}", "version", TC_VERSION, "format", tc_format_number(TC_FORMAT_GATE),
-                             "gate", tc_json_string(gate->spec, "name"), "omissions");
-    for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
-        json_object_set_new(gate->result, copied[i], json_deep_copy(json_object_get(gate->spec, copied[i])));
+    gate->result = json_pack("{ss si ss s[] so*}", "version", TC_VERSION, "format", tc_format_number(TC_FORMAT_GATE),
+                             "gate", tc_json_string(gate->spec, "name"), "omissions", "notes",
+                             json_copy(json_object_get(gate->spec, "notes")));
+    tc_json_share(gate->result, gate->spec, "name command started date seed untested");
     tc_gate_track(gate);
     if (write_known(gate, &err) < 0)
         tc_campaign_stop(campaign, err.text);
     tc_gate_try_first(gate);
-    for (size_t at = 0; at < json_array_size(gate->cases); at++) {
-        const json_t *plan = json_object_get(json_array_get(gate->cases, at), "plan");
-        for (size_t i = 0; i < json_array_size(plan); i++, has_units = true)
-            add_unit(gate, at, json_array_get(plan, i));
-    }
+    for (size_t at = 0; at < json_array_size(gate->cases); at++)
+        TC_JSON_EACH (unit, json_object_get(json_array_get(gate->cases, at), "plan")) {
+            add_unit(gate, at, unit);
+            has_units = true;
+        }
     return has_units || json_object_size(gate->trials) > 0;
 }
 
-static void classify_case(struct tc_gate *gate, const json_t *c)
+static void classify_cases(struct tc_gate *gate)
 {
-    json_auto_t *units = tc_gate_list_units(c);
-    for (size_t i = 0; i < json_array_size(units); i++) {
-        const json_t *unit = json_array_get(units, i), *outcomes = json_object_get(unit, "outcomes");
-        for (size_t k = 0; k < json_array_size(outcomes) && !tc_json_true(unit, "other"); k++)
-            tc_gate_classify(gate, c, unit, json_array_get(outcomes, k));
-    }
+    tc_gate_migrate(gate);
+    TC_JSON_EACH (c, gate->cases)
+        TC_JSON_EACH (unit, json_object_get(c, "plan")) {
+            json_auto_t *words = tc_gate_list_words(gate, c, unit);
+            TC_JSON_EACH (outcome, tc_json_true(unit, "other") ? NULL : json_object_get(unit, "outcomes"))
+                tc_gate_classify(gate, c, NULL, words, outcome);
+        }
 }
 
 /* The worst verdict and the gravest harm come first, and equal ones keep the suite's order. */
@@ -240,13 +227,11 @@ static json_t *sort_cases(const json_t *result, const json_t *tests)
     json_t *sorted = json_array();
     for (enum tc_row_verdict verdict = TC_ROW_VERDICTS; verdict-- > 0;)
         for (unsigned rank = 0; rank < (verdict == TC_ROW_VIOLATED ? 2 * TC_HARM_COUNT : 1); rank++)
-            for (size_t i = 0; i < json_array_size(tests); i++) {
-                json_t *test = json_array_get(tests, i);
-                const bool has_verdict = tc_row_verdict(test) == verdict;
-                if (has_verdict && (verdict != TC_ROW_VIOLATED ||
-                                    tc_row_rank_violation(result, tc_row_decisive(result, test)) == rank))
+            TC_JSON_EACH (test, tests)
+                if (tc_row_verdict(test) == verdict &&
+                    (verdict != TC_ROW_VIOLATED ||
+                     tc_row_rank_violation(result, tc_row_decisive(result, test)) == rank))
                     json_array_append(sorted, test);
-            }
     return sorted;
 }
 
@@ -255,8 +240,8 @@ static json_t *conclude_gate(struct tc_gate *gate)
     const struct tc_campaign *campaign = gate->campaign;
     json_auto_t *tests = json_array();
     struct tc_parts others = {0};
-    for (size_t i = 0; i < json_array_size(gate->cases); i++)
-        json_array_append_new(tests, tc_gate_conclude_case(gate, json_array_get(gate->cases, i)));
+    TC_JSON_EACH (c, gate->cases)
+        json_array_append_new(tests, tc_gate_conclude_case(gate, c));
     tc_gate_conclude_findings(gate, tests);
     if (!campaign->is_partial) {
         tc_gate_note_unused(gate, tests);
@@ -285,9 +270,7 @@ static json_t *advance(struct tc_campaign *campaign)
         return NULL;
     if (!gate->is_classified) {
         gate->is_classified = true;
-        tc_gate_migrate(gate);
-        for (size_t i = 0; i < json_array_size(gate->cases); i++)
-            classify_case(gate, json_array_get(gate->cases, i));
+        classify_cases(gate);
         has_batches = tc_gate_compare(gate);
     }
     has_batches |= tc_gate_try_further(gate);
@@ -297,10 +280,10 @@ static json_t *advance(struct tc_campaign *campaign)
 static void release(struct tc_campaign *campaign)
 {
     struct tc_gate *gate = campaign->state;
-    for (uint32_t i = 0; i < gate->tracked_count; i++) {
-        json_decref(gate->tracked[i]->file);
-        json_decref(gate->tracked[i]->pending);
-        free(gate->tracked[i]);
+    for (struct tc_tracked *t; (t = gate->tracked); free(t)) {
+        gate->tracked = t->later;
+        json_decref(t->file);
+        json_decref(t->pending);
     }
     tc_found_list_free(&gate->findings);
     json_decref(gate->cases);

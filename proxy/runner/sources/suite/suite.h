@@ -3,19 +3,24 @@
  * settle what is left open about each finding. Beside the members of proxy/commands/cli/runner.h, the spec has:
  *
  *   name, command, started, notes, untested   as in its result
- *   cases       each has `name`, `scenario`, `entry`, `protocol`, `world`, `file`, `replicas`, `is_provided`, `remarks`
- * and the `omissions` that could be foreseen. Its command is `words`, with `options` that the reports do not show.
- * `plan` has the `seed` and `rank` of each such command, and `other` if it is of the base build. `subject` is equal for
- * cases and findings of the same replicas. `track` keeps compared cases together, and `compares` is "timings" or
- * "baseline" in a case that only reports a comparison. known       the files of findings, with the keys of such a file,
- * `name`, `path` and `subject` named       the suite's `untested`, as keys quarantine  its entries that have not
- * expired: `case`, `finding`, `text`, and `place` and `owner` for a note waivers     each has the `names` that a
- * `place` in the suite waives in its `cases` waived      for each subject, the names that any of its cases waives
- *   withheld    the secret values of each case, by its name; under "" those of all
- *   trial_options, settings   further words for the file of a finding; only the first are shown
- *   taken       the names of the files in `findings_dir`, as keys
+ *   cases          see below
+ *   known          the files of findings, with the keys of such a file, `name`, `path`, `case` and `subject`
+ *   named          the suite's `untested`, as keys
+ *   withheld       the secret values of each case, by its name; under "" those of all
+ *   trial_options  further words for the file of a finding
+ *   taken          the names of the files in `findings_dir`, as keys
  *   repeats, today, accept, library, cluster, against, baseline, passes, is_single, intercepts, may_punish, keeps_files
- */
+ *
+ * A case has `name`, `scenario`, `entry`, `protocol`, `world`, `file`, `replicas`, `is_provided`, `is_search`, and:
+ *
+ *   words          its command without a seed
+ *   plan           its *units*: the `seed` and `rank` of each such command, and `other` if it is of the base build
+ *   omissions      that could be foreseen, like its `remarks`
+ *   subject        is equal for cases and findings of the same replicas
+ *   waivers        for each name that it waives, the place in the suite
+ *   quarantine     for each metric that is held, the `place` and a `text`
+ *   track          keeps compared cases together
+ *   compares       "timings" or "baseline" in a case that only reports a comparison */
 #ifndef TC_RUNNER_SUITE_H
 #define TC_RUNNER_SUITE_H
 
@@ -43,20 +48,19 @@ struct tc_tracked {
     uint32_t next[TC_BUILDS]; /* the number of the next trial */
     json_t *pending;          /* the trials that it has asked for, and not counted */
     bool is_halted;           /* a trial was not made */
+    struct tc_tracked *later; /* in the gate's list */
 };
 
 /* The source's state. */
 struct tc_gate {
     struct tc_campaign *campaign;
     const json_t *spec;
-    json_t
-        *cases; /* a copy of the spec's. Each entry of `plan` gets the result of its command, and perhaps a `retry` */
+    json_t *cases;   /* a copy of the spec's. Each unit gets the result of its command, and is followed by its retry */
     json_t *result;  /* collects `notes` and `omissions` */
     json_t *trials;  /* by name; each gets the result of its command */
     json_t *healthy; /* see reports/findings/logged.h */
     struct tc_found_list findings;
-    struct tc_tracked *tracked[TC_FOUND_MAX];
-    uint32_t tracked_count;
+    struct tc_tracked *tracked; /* the first one */
     bool is_classified;
 };
 
@@ -70,14 +74,12 @@ void tc_gate_add_command(struct tc_gate *gate, struct tc_test_batch batch, const
                          const json_t *settings);
 /* The `take` of such a command. `name` is that of its case or finding. */
 void tc_gate_take_command(struct tc_gate *gate, const struct tc_batch_end *end, const char *name, const char *subject);
-/* The entries of a case's plan, each followed by its retries. Released by the caller. */
-json_t *tc_gate_list_units(const json_t *c);
 
 /* ---- verdict.c: pure ---- */
 
 /* All that a verdict depends on. */
 struct tc_judged_run {
-    const json_t *spec, *c, *outcome;
+    const json_t *c, *outcome;
     const struct tc_found_list *findings; /* of the outcome, with their states, sorted */
     bool is_last_try;
     bool needs_no_fault; /* the finding that has ended the run would have done so whatever the attack did */
@@ -86,8 +88,6 @@ struct tc_judged_run {
 /* The entry of a case's `results`, which the caller releases. It also has the `remarks` and `omissions` that count,
  * `need` if it is untested, and `ended_by` if that new finding would leave the case untested once it is known. */
 json_t *tc_gate_judge_run(const struct tc_judged_run *judged);
-/* The entry of the quarantine for this finding of a case, or NULL. Borrowed. */
-const json_t *tc_gate_find_quarantine(const json_t *spec, const char *name, const char *finding);
 /* The verdict and exit code of a result that has its cases. `others` are further parts. */
 void tc_gate_judge(json_t *result, bool is_single, struct tc_parts others);
 
@@ -97,12 +97,13 @@ void tc_gate_judge(json_t *result, bool is_single, struct tc_parts others);
 void tc_gate_track(struct tc_gate *gate);
 /* Whether the outcome has a finding that no committed file excuses. Prints the headlines of those. */
 bool tc_gate_show_news(struct tc_gate *gate, const json_t *outcome, const char *subject, bool is_trial);
-/* Gives the findings of a case's outcome their states, in its member `classified`, and adds them to the list. */
-void tc_gate_classify(struct tc_gate *gate, const json_t *c, const json_t *unit, json_t *outcome);
-/* The same for a trial, which adds only what is not listed. Returns whether there was such a finding. */
-bool tc_gate_classify_trial(struct tc_gate *gate, struct tc_tracked *tried, const json_t *trial, const json_t *outcome);
-/* Completes a committed file of format 1 by an outcome of its own attack. The file itself stays as it is. */
-void tc_tracked_migrate(struct tc_tracked *tracked, const json_t *outcome);
+/* Gives the findings of an outcome their states, in its member `classified`, and adds them to the list. `origin` is its
+ * case, or the file of `tried` for a trial, and `words` have made it. A trial adds only what is not listed yet. Returns
+ * whether it has added anything. */
+bool tc_gate_classify(struct tc_gate *gate, const json_t *origin, struct tc_tracked *tried, json_t *words,
+                      json_t *outcome);
+/* Completes the committed files of format 1 by the pending trials of their attacks. The files on disk stay. */
+void tc_gate_migrate(struct tc_gate *gate);
 tc_mixes tc_tracked_get_needs(const struct tc_tracked *tracked);
 /* What the finding is if it appears: new, returned, expired or known. */
 enum tc_found_state tc_tracked_get_state(const struct tc_gate *gate, const struct tc_tracked *tracked);
@@ -113,8 +114,6 @@ struct tc_found *tc_tracked_get_entry(const struct tc_gate *gate, const struct t
 
 /* Adds the first trial of each committed finding that need not wait for the cases. */
 void tc_gate_try_first(struct tc_gate *gate);
-/* Lets those trials complete the files of format 1. */
-void tc_gate_migrate(struct tc_gate *gate);
 /* Counts the trials that have ended, and adds the batches that come next. False: there are none. */
 bool tc_gate_try_further(struct tc_gate *gate);
 /* The words by which `command` takes the finding's file, with the options that this needs. Released by the caller. */
@@ -149,7 +148,7 @@ bool tc_gate_compare(struct tc_gate *gate);
 json_t *tc_gate_conclude_case(struct tc_gate *gate, const json_t *c);
 /* Adds the omission of a part, and makes the case inconclusive unless the suite names it. `c` is the spec's case. */
 void tc_gate_omit(struct tc_gate *gate, const json_t *c, json_t *test, const char *part, const char *reason);
-/* Notes the waivers and the entries of the quarantine that no run needed. */
+/* Notes the waivers and the entries of the quarantine that no run needed. `tests` has all cases, in their order. */
 void tc_gate_note_unused(struct tc_gate *gate, const json_t *tests);
 /* Completes and sorts the list of findings, and appends a case for each committed one. Marks those that are fixed. */
 void tc_gate_conclude_findings(struct tc_gate *gate, json_t *tests);

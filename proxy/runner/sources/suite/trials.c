@@ -7,14 +7,11 @@
 
 #include "proxy/base/files/files.h"
 #include "proxy/base/random.h"
-#include "proxy/base/shell.h"
 #include "proxy/base/worlds.h"
 #include "reports/page/report.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #define SEED_STEP  1000 /* between the trials of gates with neighbouring seeds */
 #define NEW_TRIED  32   /* new findings that get trials; a gate with more has other problems */
@@ -46,7 +43,6 @@ static void take_trial(struct tc_campaign *campaign, const struct tc_batch_end *
 static json_t *list_trial_words(const struct tc_gate *gate, const struct tc_tracked *tracked, const json_t *trial)
 {
     json_t *words = tc_tracked_list_words(gate, tracked, "run");
-    json_array_extend(words, json_object_get(gate->spec, "settings"));
     if (tc_json_has(gate->spec, "date") && tc_world_of(tc_json_string(tracked->file, "world"))->has_machines)
         tc_argv_add(words, "--date", tc_json_string(gate->spec, "date"));
     if (tc_json_true(trial, "other"))
@@ -56,12 +52,13 @@ static json_t *list_trial_words(const struct tc_gate *gate, const struct tc_trac
     tc_argv_add(words, "--quiet", NULL);
     if (has_command(tracked, "run"))
         tc_argv_add(words, "--no-report", NULL);
-    const json_t *command = json_object_get(tracked->file, "command");
-    const json_t *secrets = json_object_get(json_object_get(gate->spec, "withheld"), "");
-    for (size_t i = 0; i < json_array_size(command); i++)
-        if (json_is_string(json_array_get(command, i)) &&
-            tc_json_has(secrets, json_string_value(json_array_get(command, i))))
-            tc_argv_add(words, "--set", json_string_value(json_array_get(command, i)));
+    TC_JSON_KEYS (secret, json_object_get(json_object_get(gate->spec, "withheld"), "")) {
+        bool is_needed = tracked->rates.is_single;
+        TC_JSON_EACH (word, json_object_get(tracked->file, "command"))
+            is_needed |= json_is_string(word) && strcmp(json_string_value(word), secret) == 0;
+        if (is_needed)
+            tc_argv_add(words, "--set", secret);
+    }
     return words;
 }
 
@@ -82,8 +79,8 @@ static bool ask_for_trial(struct tc_gate *gate, struct tc_tracked *tracked, enum
     char track[24], name[64], dir[TC_PATH_MAX];
     const bool is_base = build == TC_BUILD_BASE;
     const uint32_t number = tracked->next[build]++ + (!tracked->rates.is_committed && !is_base);
-    const uint64_t shift = number + SEED_STEP * strtoull(tc_json_string(gate->spec, "seed"), NULL, 0);
-    const uint64_t seed = strtoull(tc_json_string(tracked->file, "seed"), NULL, 0) + (number > 0 ? shift : 0);
+    const uint64_t shift = number + SEED_STEP * tc_json_seed(gate->spec);
+    const uint64_t seed = tc_json_seed(tracked->file) + (number > 0 ? shift : 0);
     (void)snprintf(track, sizeof track, "trial %08" PRIx32, hash_attack(tracked->file));
     (void)snprintf(name, sizeof name, "%s, 0x%08" PRIx64 "%s", track, seed, is_base ? ", base" : "");
     json_t *trial = json_object_get(gate->trials, name);
@@ -113,31 +110,25 @@ static bool ask_for_trial(struct tc_gate *gate, struct tc_tracked *tracked, enum
 }
 
 /* A trial that explains something keeps its files, and gets its page. */
-static void keep_trial(struct tc_tracked *tracked, json_t *trial, const json_t *outcome)
-{
-    if (tc_json_has(outcome, "directory") && has_command(tracked, "run"))
-        (void)tc_report_render(tc_json_string(outcome, "directory"), &(struct tc_error){0});
-    if (!tc_json_true(trial, "other"))
-        tc_json_set_text(tracked->file, "directory", tc_json_string(outcome, "directory"));
-    tc_json_set(trial, "is_kept", json_true());
-}
-
 static void count_trial(struct tc_gate *gate, struct tc_tracked *tracked, json_t *trial)
 {
     const json_t *outcomes = json_object_get(trial, "outcomes");
     const enum tc_build build = tc_json_true(trial, "other") ? TC_BUILD_BASE : TC_BUILD_OWN;
     const uint32_t before = tracked->rates.counts[build].runs;
-    for (size_t i = 0; i < json_array_size(outcomes); i++)
-        tc_tracked_migrate(tracked, json_array_get(outcomes, i));
     const json_t *telling =
         tc_rates_count_trial(&tracked->rates, build, outcomes, tc_json_string(tracked->file, "cause"),
                              tracked->rates.is_committed ? tc_tracked_get_needs(tracked) : 0);
-    if (telling && tc_json_has(telling, "directory"))
-        keep_trial(tracked, trial, telling);
-    for (size_t i = 0; build == TC_BUILD_OWN && i < json_array_size(outcomes); i++)
-        if (tc_gate_classify_trial(gate, tracked, trial, json_array_get(outcomes, i)) &&
-            json_array_get(outcomes, i) != telling)
-            keep_trial(tracked, trial, json_array_get(outcomes, i));
+    TC_JSON_EACH (outcome, outcomes) {
+        const bool has_news = build == TC_BUILD_OWN &&
+                              tc_gate_classify(gate, tracked->file, tracked, json_object_get(trial, "words"), outcome);
+        if ((!has_news && outcome != telling) || !tc_json_has(outcome, "directory"))
+            continue;
+        tc_json_set(trial, "is_kept", json_true());
+        if (has_command(tracked, "run"))
+            (void)tc_report_render(tc_json_string(outcome, "directory"), &(struct tc_error){0});
+        if (build == TC_BUILD_OWN)
+            tc_json_share(tracked->file, outcome, "directory");
+    }
     /* Another shard's trial ends only the search for a finding that this shard has not seen. */
     if (tracked->rates.counts[build].runs == before && (outcomes || !tracked->rates.is_seen))
         tracked->is_halted = true;
@@ -193,33 +184,24 @@ static bool draft_file(struct tc_gate *gate, struct tc_tracked *tracked)
  * get a validator punished must not precede the harmless cases. */
 void tc_gate_try_first(struct tc_gate *gate)
 {
-    for (uint32_t i = 0; i < gate->tracked_count && !tc_json_true(gate->spec, "may_punish"); i++)
-        if (tc_json_true(gate->tracked[i]->file, "can_try") && !has_command(gate->tracked[i], "hunt"))
-            ask_for_trial(gate, gate->tracked[i], TC_BUILD_OWN, FIRST_RANK);
-}
-
-void tc_gate_migrate(struct tc_gate *gate)
-{
-    for (uint32_t i = 0; i < gate->tracked_count; i++) {
-        const json_t *outcomes = json_object_get(json_array_get(gate->tracked[i]->pending, 0), "outcomes");
-        for (size_t k = 0; k < json_array_size(outcomes); k++)
-            tc_tracked_migrate(gate->tracked[i], json_array_get(outcomes, k));
-    }
+    for (struct tc_tracked *t = gate->tracked; t && !tc_json_true(gate->spec, "may_punish"); t = t->later)
+        if (tc_json_true(t->file, "can_try") && !has_command(t, "hunt"))
+            ask_for_trial(gate, t, TC_BUILD_OWN, FIRST_RANK);
 }
 
 static void count_trials(struct tc_gate *gate)
 {
     json_auto_t *counted = json_array();
-    for (uint32_t i = 0; i < gate->tracked_count; i++) {
-        json_t *pending = gate->tracked[i]->pending;
-        for (size_t k = 0; k < json_array_size(pending); k++)
-            count_trial(gate, gate->tracked[i], json_array_get(pending, k));
-        json_array_extend(counted, pending);
-        json_array_clear(pending);
+    tc_gate_migrate(gate);
+    for (struct tc_tracked *t = gate->tracked; t; t = t->later) {
+        TC_JSON_EACH (trial, t->pending)
+            count_trial(gate, t, trial);
+        json_array_extend(counted, t->pending);
+        json_array_clear(t->pending);
     }
-    for (size_t i = 0; i < json_array_size(counted) && !tc_json_true(gate->spec, "keeps_files"); i++)
-        if (!tc_json_true(json_array_get(counted, i), "is_kept"))
-            (void)tc_files_remove(tc_json_string(json_array_get(counted, i), "dir"), NULL);
+    TC_JSON_EACH (trial, counted)
+        if (!tc_json_true(trial, "is_kept") && !tc_json_true(gate->spec, "keeps_files"))
+            (void)tc_files_remove(tc_json_string(trial, "dir"), NULL);
 }
 
 bool tc_gate_try_further(struct tc_gate *gate)
@@ -229,8 +211,7 @@ bool tc_gate_try_further(struct tc_gate *gate)
         uint32_t new_count = 0;
         has_asked = false;
         count_trials(gate);
-        for (uint32_t i = 0; i < gate->tracked_count; i++) {
-            struct tc_tracked *tracked = gate->tracked[i];
+        for (struct tc_tracked *tracked = gate->tracked; tracked; tracked = tracked->later) {
             const bool is_beyond = !tracked->rates.is_committed && ++new_count > NEW_TRIED;
             has_batches |= draft_file(gate, tracked);
             if (is_beyond || tracked->is_halted || !tc_json_true(tracked->file, "can_try") ||
