@@ -38,10 +38,12 @@ int tc_command_check_finding(const char *lua_dir, const struct tc_finding_file *
     return is_scenario ? tc_scenario_load(lua_dir, file->path, &scenario, err) : 0;
 }
 
+/* Whether the command line has this option with this value, or sets the same name. */
 static bool has_pair(int argc, char *const *argv, const char *option, const char *value)
 {
+    const size_t len = strcspn(value, strcmp(option, "--set") == 0 ? "=" : "") + 1;
     for (int i = 2; i + 1 < argc; i++)
-        if (strcmp(argv[i], option) == 0 && strcmp(argv[i + 1], value) == 0)
+        if (strcmp(argv[i], option) == 0 && strncmp(argv[i + 1], value, len) == 0)
             return true;
     return false;
 }
