@@ -261,6 +261,17 @@ static void the_summary_keeps_the_caveats_of_a_run(void **state)
     expect_summary(1, "\"first\": {\"oracle\": \"lock\"}, \"notes\": [\"a doubt\"]", "note a doubt");
 }
 
+static void the_summary_counts_the_questions_that_a_probe_has_skipped(void **state)
+{
+    TC_AUTO(tc_summary) summary = {0};
+    json_auto_t *probe =
+        json_pack("{si s[{ss} {ss}]}", "exit", 0, "questions", "answer", "refused", "answer", "skipped");
+    tc_json_set(get_case(), "plan", json_pack("[{s[o]}]", "outcomes", tc_outcome_of_probe(probe, "out/probe")));
+    judge_gate();
+    tc_result_summarise(result, "out/gate", &summary);
+    assert_non_null(strstr(tc_buf_get(&summary.untested), "1 of 2 questions"));
+}
+
 static void a_note_of_both_the_gate_and_a_run_is_shown_once(void **state)
 {
     static const char *const runs[] = {"{\"exit\": 0, \"notes\": [\"a doubt\"]}",
@@ -308,6 +319,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(every_report_says_what_a_pass_leaves_out, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_skipped_run_is_no_pass_and_hides_no_failure, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_summary_keeps_the_caveats_of_a_run, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_summary_counts_the_questions_that_a_probe_has_skipped, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_note_of_both_the_gate_and_a_run_is_shown_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_summary_says_what_a_user_of_a_gate_needs, set_up, tear_down),
     };

@@ -6,7 +6,6 @@
 #include "proxy/base/words.h"
 #include "proxy/protocol/registry/registry.h"
 
-#include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -139,6 +138,7 @@ static int add_finding(struct tc_gate_files *g, const struct tc_finding_file *fi
     json_auto_t *subject = tc_gate_name_subject(g, file->cluster, file->protocol);
     json_auto_t *out = describe_finding(g, file, subject);
     bool is_used = g->is_single, can_try = is_used;
+    tc_json_set(tc_outcome_open(g->spec, "taken", json_object), tc_json_string(out, "name"), json_true());
     for (uint32_t i = 0; i < g->case_count; i++)
         if (json_equal(json_object_get(json_array_get(json_object_get(g->spec, "cases"), i), "subject"), subject)) {
             is_used = true;
@@ -171,18 +171,6 @@ static int add_finding(struct tc_gate_files *g, const struct tc_finding_file *fi
     return json_array_append(known, out) == 0 ? 0 : tc_error_set(err, TC_EMEMORY, "out of memory");
 }
 
-static void list_taken(const char *dir, json_t *names)
-{
-    DIR *listing = opendir(dir);
-    for (const struct dirent *entry = listing ? readdir(listing) : NULL; entry; entry = readdir(listing)) {
-        const char *suffix = strrchr(entry->d_name, '.');
-        if (suffix && strcmp(suffix, ".lua") == 0)
-            json_object_setn(names, entry->d_name, (size_t)(suffix - entry->d_name), json_true());
-    }
-    if (listing)
-        closedir(listing);
-}
-
 static int add_findings(struct tc_gate_files *g, struct tc_error *err)
 {
     static struct tc_finding_file single;
@@ -197,7 +185,6 @@ static int add_findings(struct tc_gate_files *g, struct tc_error *err)
             status = add_finding(g, file, err);
     }
     free(files);
-    list_taken(g->findings_dir, tc_outcome_open(g->spec, "taken", json_object));
     return status;
 }
 

@@ -25,66 +25,57 @@ static void add_command(const struct tc_gate *gate, const struct tc_tracked *tra
 
 /* ---- a committed finding that has not appeared ---- */
 
-/* CI discards the mark, so the gate does not pass before it finds the mark in the file. */
-static void mark_fixed(const struct tc_gate *gate, const json_t *file, struct tc_found *found)
+/* Why trials that were made cannot show that it is fixed; NULL: they gave no verdict. */
+static const char *find_obstacle(const struct tc_finding_rates *rates)
 {
-    struct tc_error err = {0};
-    found->state = TC_FOUND_UNMARKED;
-    if (tc_finding_mark_fixed(tc_json_string(gate->spec, "library"), tc_json_string(file, "path"),
-                              tc_json_string(gate->spec, "today"), &err) == 0)
-        tc_buf_add(&found->status,
-                   ", so the gate has marked it as fixed. Commit the file, or it would excuse the bug's "
-                   "return. In another checkout, --accept adds the mark");
-    else
-        tc_buf_format(&found->status, ", but could not be marked as fixed (%s). --accept does that", err.text);
+    if (rates->counts[TC_BUILD_OWN].passed > 0 && tc_rates_count_needed(rates) == 0)
+        return rates->stated.runs > 0 ? "it is too rare to be called fixed" : "how often it repeats is unknown";
+    return rates->counts[TC_BUILD_OWN].masked > 0 ? "its attack meets another finding" : NULL;
 }
 
-/* Why the gate may have missed it; NULL: all tests were made. */
-static const char *find_gap(const struct tc_gate *gate, const struct tc_tracked *tracked)
-{
-    const char *stop = tc_campaign_get_stop(gate->campaign), *lost = tc_campaign_get_lost(gate->campaign);
-    if (lost || !tc_rates_needs_trial(&tracked->rates, TC_BUILD_OWN))
-        return lost;
-    return stop ? stop : "no shard has made all its trials";
-}
-
-/* Sets its state, and says why. */
-static void explain_absence(const struct tc_gate *gate, const struct tc_tracked *tracked, struct tc_found *found)
+/* Says why it has the state that this returns. CI discards the mark of a fix, so the gate does not pass before it finds
+ * the mark in the file. */
+static enum tc_found_state explain_absence(const struct tc_gate *gate, const struct tc_tracked *tracked,
+                                           struct tc_buf *why)
 {
     const struct tc_finding_rates *rates = &tracked->rates;
-    const struct tc_trial_counts *own = &rates->counts[TC_BUILD_OWN];
-    const enum tc_found_state unsettled = rates->is_fixed ? TC_FOUND_UNTESTED : tc_tracked_get_state(gate, tracked);
-    found->state = TC_FOUND_INCONCLUSIVE;
-    if (!tc_json_true(tracked->file, "can_try")) {
-        found->state = unsettled;
-        tc_buf_format(&found->status, "not tried, because this gate has no %s runs",
-                      tc_world_label(tc_json_string(tracked->file, "world")));
-    } else if (find_gap(gate, tracked)) {
-        tc_buf_format(&found->status, "not tried with enough seeds, because %s", find_gap(gate, tracked));
-    } else if (tc_rates_is_absent(rates) && tc_json_true(tracked->file, "is_edited")) {
-        found->state = rates->is_fixed ? TC_FOUND_UNTESTED : TC_FOUND_INCONCLUSIVE;
-        tc_buf_format(&found->status,
-                      "passes with %u of %u seeds, but its script has changed. If that still contains the attack, "
-                      "delete the line `scripts`",
-                      own->passed, own->runs);
-    } else if (tc_rates_is_absent(rates)) {
-        found->state = TC_FOUND_FIXED;
-        tc_buf_format(&found->status, "passes with %u of %u seeds", own->passed, own->runs);
-        if (!rates->is_fixed && tc_json_true(tracked->file, "can_mark"))
-            mark_fixed(gate, tracked->file, found);
-        return;
-    } else if (own->passed > 0 && tc_rates_count_needed(rates) == 0) {
-        found->state = unsettled;
-        tc_buf_format(&found->status, "not seen this time, but %s",
-                      rates->stated.runs > 0 ? "too rare to be called fixed" : "how often it repeats is unknown");
-    } else if (own->masked > 0) {
-        found->state = unsettled;
-        tc_buf_add(&found->status, "not seen this time, because its attack meets another finding");
-    } else {
-        tc_buf_format(&found->status, "its attack gives no verdict: %s", rates->doubt);
+    const json_t *file = tracked->file;
+    const char *stop = tc_campaign_get_stop(gate->campaign), *gap = tc_campaign_get_lost(gate->campaign);
+    const enum tc_found_state earlier = rates->is_fixed ? TC_FOUND_UNTESTED : tc_tracked_get_state(gate, tracked);
+    const enum tc_found_state unsettled = rates->is_single ? TC_FOUND_INCONCLUSIVE : earlier;
+    struct tc_error err = {0};
+    if (!gap && tc_rates_needs_trial(rates, TC_BUILD_OWN))
+        gap = stop ? stop : "no shard has made all its trials";
+    if (!tc_json_true(file, "can_try")) {
+        tc_buf_format(why, "not tried, because this gate has no %s runs",
+                      tc_world_label(tc_json_string(file, "world")));
+        return unsettled;
     }
-    if (rates->is_single)
-        found->state = TC_FOUND_INCONCLUSIVE;
+    if (gap) {
+        tc_buf_format(why, "not tried with enough seeds, because %s", gap);
+        return TC_FOUND_INCONCLUSIVE;
+    }
+    if (!tc_rates_is_absent(rates)) {
+        const char *obstacle = find_obstacle(rates);
+        tc_buf_format(why, obstacle ? "not seen this time, but %s" : "its attack gives no verdict: %s",
+                      obstacle ? obstacle : rates->doubt);
+        return obstacle ? unsettled : TC_FOUND_INCONCLUSIVE;
+    }
+    tc_buf_format(why, "passes with %u of %u seeds", rates->counts[TC_BUILD_OWN].passed,
+                  rates->counts[TC_BUILD_OWN].runs);
+    if (tc_json_true(file, "is_edited")) {
+        tc_buf_add(why, ", but its script has changed. If that still contains the attack, delete the line `scripts`");
+        return rates->is_fixed ? unsettled : TC_FOUND_INCONCLUSIVE;
+    }
+    if (rates->is_fixed || !tc_json_true(file, "can_mark"))
+        return TC_FOUND_FIXED;
+    if (tc_finding_mark_fixed(tc_json_string(gate->spec, "library"), tc_json_string(file, "path"),
+                              tc_json_string(gate->spec, "today"), &err) < 0)
+        tc_buf_format(why, ", but could not be marked as fixed (%s). --accept does that", err.text);
+    else
+        tc_buf_add(why, ", so the gate has marked it as fixed. Commit the file, or it would excuse the bug's "
+                        "return. In another checkout, --accept adds the mark");
+    return TC_FOUND_UNMARKED;
 }
 
 static struct tc_found *add_absent(struct tc_gate *gate, const struct tc_tracked *tracked)
@@ -97,7 +88,7 @@ static struct tc_found *add_absent(struct tc_gate *gate, const struct tc_tracked
     tc_buf_add(&found.file, tc_json_string(file, "path"));
     tc_buf_add(&found.directory, tc_json_string(file, "directory"));
     add_command(gate, tracked, "run", &found.repeat);
-    explain_absence(gate, tracked, &found);
+    found.state = explain_absence(gate, tracked, &found.status);
     if (found.state == TC_FOUND_INCONCLUSIVE)
         tc_buf_add(&found.check, "If the protocol has changed, adapt the attack in the file, or delete the file.");
     return tc_found_add(&gate->findings, &found);
@@ -116,10 +107,10 @@ static void complete_entry(const struct tc_gate *gate, const struct tc_tracked *
     if (tc_json_has(gate->spec, "against") && tc_json_true(file, "can_try") &&
         (found->state == TC_FOUND_NEW || rates->counts[TC_BUILD_BASE].runs > 0))
         found->age = tc_rates_get_age(rates);
-    if (found->age == TC_AGE_UNDECIDED && found->base_rate.runs == 0 && rates->doubt[0])
-        tc_buf_format(begin_clause(found), "the base build gave no verdict: %s", rates->doubt);
-    else if (rates->is_committed && rates->is_seen && found->rate.runs == 0 && rates->doubt[0])
-        tc_buf_format(begin_clause(found), "its own attack gave no verdict: %s", rates->doubt);
+    const bool lacks_base = found->age == TC_AGE_UNDECIDED && found->base_rate.runs == 0;
+    if (rates->doubt[0] && (lacks_base || (rates->is_committed && rates->is_seen && found->rate.runs == 0)))
+        tc_buf_format(begin_clause(found), "%s gave no verdict: %s", lacks_base ? "the base build" : "its own attack",
+                      rates->doubt);
     if (found->state == TC_FOUND_RETURNED)
         tc_buf_format(begin_clause(found), "it was fixed on %s", tc_json_string(file, "fixed"));
     else if (found->state == TC_FOUND_EXPIRED)

@@ -8,7 +8,7 @@
  *   named          the suite's `untested`, as keys
  *   withheld       the secret values of each case, by its name; under "" those of all
  *   trial_options  further words for the file of a finding
- *   taken          the names of the files in `findings_dir`, as keys
+ *   taken          the names of all findings in `findings_dir`, as keys
  *   repeats, today, accept, library, cluster, against, baseline, passes, is_single, intercepts, may_punish, keeps_files
  *
  * A case has `name`, `scenario`, `entry`, `protocol`, `world`, `file`, `replicas`, `is_provided`, `is_search`, and:
