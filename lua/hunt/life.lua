@@ -8,7 +8,7 @@
 local lists = require "lists"
 
 local strategies, operations, kinds = schedule.use "strategies", schedule.use "operations", schedule.use "draft".kinds
-local form, roles, write = schedule.use "form", schedule.use "roles", schedule.use "text"
+local form, roles, write = schedule.use "form", schedule.use "roles", schedule.use "text".write
 
 local RUNS_MAX = 20 -- a finding that needs its whole life is shrunk from all of them
 local TEXT_MAX = 16000 -- bytes of faults after which no further run is drawn

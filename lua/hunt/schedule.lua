@@ -26,14 +26,14 @@ local function begin_plan(c, where, declared)
 end
 
 local function describe_fault(f)
-  return "\n" .. schedule.use "text"(f) .. (f.state.has_acted and "," or ", -- no effect")
+  return "\n" .. schedule.use "text".write(f) .. (f.state.has_acted and "," or ", -- no effect")
 end
 
 ---Hands over the `faults` of a part, and the `effective` ones, to proxy/runner/sources/draws/lives.c.
 local function report_part(c, plan, faults)
   local handed = { faults = faults, effective = lists.filter(faults, function(f) return f.state.has_acted end) }
   local limits = plan.end_part and plan:end_part(c, handed)
-  local data = schedule.use "data"(handed)
+  local data = schedule.use "text".encode(handed)
   data.limits = limits
   if plan.end_part then return c:report("schedule", data, "the faults of the schedule were drawn") end
   c:report("schedule", data, "faults of the schedule:" .. table.concat(lists.map(faults, describe_fault)))

@@ -15,11 +15,10 @@ static void check_step(json_t *simpler, uint32_t count)
 
 static void check_round_trip(struct tc_schedule_reader *reader, const json_t *faults)
 {
-    const struct tc_schedule_file file = {.name = "fuzzed", .summary = "", .faults = faults};
     struct tc_buf text = {0};
     struct tc_error err = {0};
     json_t *again;
-    tc_schedule_write(&file, &text);
+    tc_schedule_write("fuzzed", NULL, faults, &text);
     if (tc_schedule_read(reader, &text, &again, &err) < 0 || !json_equal(again, faults))
         abort();
     json_decref(again);

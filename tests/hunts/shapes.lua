@@ -1,6 +1,6 @@
 -- Draws the first 200 runs of hunts for imagined clusters, and checks what they contain. No fault is performed.
 local strategies, swarm, kinds = schedule.use "strategies", schedule.use "swarm", schedule.use "draft".kinds
-local form, write = schedule.use "form", schedule.use "text"
+local form, write = schedule.use "form", schedule.use "text".write
 
 local RUNS, SLOW_RUNS = 200, 24 -- as reference/manual/hunt.md promises
 

@@ -99,6 +99,7 @@ static void what_is_no_schedule_is_refused(void **state)
 {
     expect_refusal(state, DROP "{ \"cut off", TC_ESCRIPT);
     expect_refusal(state, DROP "7", TC_EMALFORMED);
+    expect_refusal(state, "{ 'set', value = schedule }", TC_ESCRIPT);
     expect_refusal(state, "(function() while true do end end)()", TC_ELIMIT);
     expect_round_trip(state, DROP);
 }
@@ -159,15 +160,15 @@ static void the_limit_of_faults_is_that_of_a_part(void **state)
     json_auto_t *parts = json_array(), *part = json_array();
     struct tc_error err = {0};
     for (int i = 0; i < 24; i++)
-        json_array_append_new(part, json_pack("[s]", "drop"));
+        json_array_append_new(part, json_pack("[s]", "\"drop\""));
     for (int i = 0; i < 32; i++)
         json_array_append(parts, part);
     json_auto_t *life = tc_schedule_join(parts);
     assert_int_equal(tc_schedule_check(life, &err), 0);
-    json_array_append_new(life, json_pack("[s]", "drop"));
+    json_array_append_new(life, json_pack("[s]", "\"drop\""));
     assert_int_equal(tc_schedule_check(life, &err), TC_ELIMIT);
     assert_string_equal(err.text, "expected at most 24 faults, found 25");
-    json_array_append_new(life, json_pack("[s]", "heal"));
+    json_array_append_new(life, json_pack("[s]", "\"heal\""));
     assert_int_equal(tc_schedule_check(life, &err), TC_ELIMIT);
     assert_string_equal(err.text, "expected at most 32 parts, found 33");
 }

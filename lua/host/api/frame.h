@@ -19,6 +19,4 @@ void tc_api_flood_method(struct lua_State *L, int env);
 /* Whether the script's file uses the frame of this name, and that has returned a second value. */
 bool tc_frame_is(struct tc_script *script, const char *name);
 
-#define TC_FRAME_ENCODER "hunt/data.lua" /* in a library: makes a schedule fit for c:report */
-
 #endif

@@ -24,7 +24,7 @@
 #define SURVEY_DECISIONS 6
 #define FIRST_SLOT_EVERY 8 /* runs of a strategy */
 #define FIRST_SLOT_RUN   6 /* neither one of swarm's first runs, nor one of its sweep */
-#define BRIEF_BEFORE_DS  1
+#define BRIEF_BEFORE_S   0.1
 #define COMMENT_WIDTH    117
 #define TRIES            3 /* runs that may show a finding, where one run does not settle that */
 
@@ -49,23 +49,21 @@ bool tc_schedule_shares_life(const json_t *spec, const json_t *start, uint64_t r
     return tc_draws_has_lives(spec) && !measures_slowdown(spec, run) && !attacks_first_slot(spec, start, run);
 }
 
-/* Without `has_before` the run is like the first survey. */
-static struct tc_schedule_file plan_file(const struct tc_schedule_order *order)
+/* The members of its file before the faults. Without `phases` the run is like the first survey. */
+static json_t *plan_head(const struct tc_schedule_order *order, const char *summary)
 {
     const json_t *spec = order->job->spec;
     const bool has_faults = tc_schedule_count(order->faults) > 0, is_measured = measures_slowdown(spec, order->run);
-    struct tc_schedule_file file = {
-        .name = HUNTED, .summary = "A run of a hunt.", .faults = order->faults, .draw = order->draw};
-    if (attacks_first_slot(spec, order->start, order->run) && (has_faults || !order->is_unprovoked)) {
-        file.has_before = true;
-    } else if (order->start && (has_faults || order->draw)) {
-        file.has_before = true;
-        file.pace_ms = is_measured ? 0 : (uint32_t)tc_json_integer(order->start, "pace_ms");
-        file.before_ds = file.pace_ms > 0 ? BRIEF_BEFORE_DS : (uint32_t)tc_json_integer(order->start, "before_ds");
-    }
-    file.is_brief = tc_draws_has_lives(spec) && !(file.has_before && is_measured);
-    file.decisions = file.has_before ? (uint64_t)tc_json_integer(spec, "decisions_max") : SURVEY_DECISIONS;
-    return file;
+    const bool is_first = attacks_first_slot(spec, order->start, order->run) && (has_faults || !order->is_unprovoked);
+    const bool has_phases = is_first || (order->start && (has_faults || order->draw));
+    const double pace = is_first || !has_phases || is_measured ? 0 : tc_json_number(order->start, "pace_ms") / 1000;
+    const double before = is_first ? 0 : pace > 0 ? BRIEF_BEFORE_S : tc_json_number(order->start, "before_ds") / 10;
+    const json_int_t decisions = has_phases ? tc_json_integer(spec, "decisions_max") : SURVEY_DECISIONS;
+    const bool is_brief = tc_draws_has_lives(spec) && !(has_phases && is_measured);
+    return json_pack("{s:o, s:o*, s:o*, s:o*, s:o*, s:O*}", "summary", tc_json_text(summary), "phases",
+                     has_phases ? json_pack("{s:f}", "before", before) : NULL, "pace",
+                     pace > 0 ? json_real(pace) : NULL, "brief", is_brief ? json_true() : NULL, "decisions",
+                     decisions > 0 ? json_integer(decisions) : NULL, "draw", order->draw);
 }
 
 /* Breaks the lines at spaces. */
@@ -83,27 +81,25 @@ static void add_comment(struct tc_buf *out, const char *text)
     }
 }
 
-static int write_file(const struct tc_schedule_file *file, const char *comment, const char *dir, struct tc_error *err)
-{
-    TC_AUTO(tc_buf) text = {0};
-    add_comment(&text, comment);
-    tc_schedule_write(file, &text);
-    return tc_out_replace(dir, "attack.lua", &text, err);
-}
-
 /* ---- a run ---- */
 
-/* Fills in the request for attack.lua of `dir`, which holds this file; or for the scenario's own attack. Loading takes
- * nothing else from a schedule than its name and phases, so it is repeated only if those or the words have changed. */
-static int load_request(const struct tc_schedule_order *order, const struct tc_schedule_file *file, const char *dir,
-                        struct tc_run_request *request, struct tc_error *err)
+/* Writes attack.lua of `dir`, and fills in the request for it, or for the scenario's own attack. Loading takes nothing
+ * else from a schedule than its name and phases, so it is repeated only if those or the words have changed. */
+static int write_request(const struct tc_schedule_order *order, const char *name, const json_t *head,
+                         const char *comment, const char *dir, struct tc_run_request *request, struct tc_error *err)
 {
     static struct tc_run_request loaded;
     static json_t *loaded_from;
     struct tc_schedule_setup setup;
     char path[PATH_MAX];
+    TC_AUTO(tc_buf) text = {0};
     json_auto_t *words = json_deep_copy(json_object_get(order->job->spec, "words"));
     const json_t *first_run = json_array_get(json_object_get(order->draw, "runs"), 0);
+    add_comment(&text, comment);
+    tc_schedule_write(name, head, order->faults, &text);
+    int status = tc_out_replace(dir, "attack.lua", &text, err);
+    if (status < 0)
+        return status;
     (void)snprintf(path, sizeof path, "%s/attack.lua", dir);
     if (json_string_length(json_array_get(words, 1)) == 0)
         json_array_set_new(words, 1, json_string_nocheck(path));
@@ -113,11 +109,11 @@ static int load_request(const struct tc_schedule_order *order, const struct tc_s
     for (size_t i = 0; i < TC_SETUP_SETS; i++)
         if (setup.sets[i][0])
             tc_argv_add(words, "--set", setup.sets[i]);
-    json_auto_t *from = json_pack("[Osbi]", words, file->name, file->has_before, (int)file->before_ds);
+    json_auto_t *from = json_pack("[OsO?]", words, name, json_object_get(head, "phases"));
     if (!json_equal(from, loaded_from)) {
         json_decref(loaded_from);
         loaded_from = NULL;
-        const int status = tc_job_load(order->job, words, &loaded, err);
+        status = tc_job_load(order->job, words, &loaded, err);
         if (status < 0)
             return status;
         loaded_from = json_incref(from);
@@ -133,13 +129,12 @@ static const struct tc_run_outcome *perform_lean(const struct tc_schedule_order 
                                                  struct tc_error *err)
 {
     static const struct tc_run_outcome unbegun;
-    const struct tc_schedule_file file = plan_file(order);
+    json_auto_t *head = plan_head(order, "A run of a hunt.");
     struct tc_run_request request;
     struct tc_run_result result = {0};
     char dir[TC_SUBPATH_MAX];
     (void)snprintf(dir, sizeof dir, "%s/" TC_DRAWS_SCRATCH "/%07d", order->hunt_dir, (int)getpid());
-    if (tc_files_mark(dir, err) < 0 || write_file(&file, "", dir, err) < 0 ||
-        load_request(order, &file, dir, &request, err) < 0)
+    if (tc_files_mark(dir, err) < 0 || write_request(order, HUNTED, head, "", dir, &request, err) < 0)
         return &unbegun;
     request.world = world;
     request.header = NULL;
@@ -171,9 +166,13 @@ static json_t *list_signed_types(const json_t *faults, const struct tc_protocol 
     if (!honest || !protocol || !protocol->has_partial_signatures)
         return NULL;
     json_t *names = json_array();
-    for (size_t i = 0; i < protocol->row_count; i++)
-        if (protocol->rows[i].is_signed)
-            json_array_append_new(names, json_string(protocol->rows[i].name));
+    for (size_t i = 0; i < protocol->row_count; i++) {
+        struct tc_buf name = {0};
+        if (!protocol->rows[i].is_signed)
+            continue;
+        tc_buf_lua(&name, protocol->rows[i].name);
+        json_array_append_new(names, tc_json_take_text(&name));
+    }
     return names;
 }
 
@@ -203,20 +202,20 @@ static int write_attack(const struct tc_schedule_order *order, const json_t *fin
     static char command[TC_SHELL_LINE_MAX];
     const char *dir = order->job->dir, *rule = tc_json_string(finding, "rule"), *text = tc_json_string(finding, "text");
     const char *dash = strchr(strrchr(dir, '/'), '-');
-    struct tc_schedule_file file = plan_file(order);
+    const char *name = is_named && dash ? dash + 1 : HUNTED;
     TC_AUTO(tc_buf) summary = {0};
     tc_buf_format(&summary, "A hunt found that these faults violate %s%s%s%s.", tc_json_string(finding, "oracle"),
                   *rule ? " (" : "", rule, *rule ? ")" : "");
-    file.summary = tc_buf_get(&summary);
-    file.name = is_named && dash ? dash + 1 : HUNTED;
-    int status = write_file(&file, text, dir, err);
-    if (status < 0 || (status = load_request(order, &file, dir, request, err)) < 0)
+    json_auto_t *head = plan_head(order, tc_buf_get(&summary));
+    int status = write_request(order, name, head, text, dir, request, err);
+    if (status < 0)
         return status;
     json_auto_t *signed_types = list_signed_types(order->faults, tc_protocol_find(request->scenario->cluster.protocol));
-    file.signed_types = signed_types;
+    if (json_array_size(signed_types) > 0 && json_object_set(head, "signed", signed_types) == 0)
+        status = write_request(order, name, head, text, dir, request, err);
     write_command(order, request, command);
     request->command = command;
-    return signed_types ? write_file(&file, text, dir, err) : 0;
+    return status;
 }
 
 static json_t *describe_run(const struct tc_attempt *attempt, const struct tc_run_outcome *outcome)

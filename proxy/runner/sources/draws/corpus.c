@@ -156,10 +156,9 @@ int tc_corpus_add(struct tc_corpus *corpus, const json_t *entry, struct tc_error
                       ENTRIES_MAX);
     if (is_stored && !corpus->is_copy)
         return 0;
-    const struct tc_schedule_file file = {
-        .name = "corpus", .summary = "It reached new states in a hunt.", .faults = faults};
+    json_auto_t *head = json_pack("{s:s}", "summary", "It reached new states in a hunt.");
     tc_buf_add(&text, "\n");
-    tc_schedule_write(&file, &text);
+    tc_schedule_write("corpus", head, faults, &text);
     (void)snprintf(name, sizeof name, "%016" PRIx64 ".lua", tc_random_mix_text(0, tc_buf_get(&text)));
     return tc_out_replace(corpus->dir, name, &text, err);
 }

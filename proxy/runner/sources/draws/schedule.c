@@ -1,17 +1,45 @@
 /* Schedules as data: the steps of shrinking, and the limits. */
 #include "schedule.h"
 
+#include "proxy/base/words.h"
+
+#include <stdio.h>
 #include <string.h>
 
 #define FAULTS_MAX 24 /* of one part, as in lua/hunt/schedule.lua */
 #define PARTS_MAX  32 /* likewise */
-#define HEAL       "heal"
+#define HEAL       "\"heal\""
+#define TRAITOR    "by = "
 
-/* NULL if the value is no fault. A fault without keys is a plain list. */
-static const char *get_kind(const json_t *fault)
+/* "" for an entry that is no text. */
+static const char *get_entry(const json_t *fault, size_t at)
 {
-    const json_t *items = json_is_array(fault) ? fault : json_object_get(fault, "_items");
-    return json_string_value(json_array_get(items, 0));
+    const char *text = json_string_value(json_array_get(fault, at));
+    return text ? text : "";
+}
+
+/* Whether the entry has one of these keys, each of which is between spaces. */
+static bool has_key(const char *entry, const char *keys)
+{
+    const size_t len = strcspn(entry, " ");
+    for (const char *at = strchr(keys, ' '); len > 0 && at; at = strchr(at + 1, ' '))
+        if (strncmp(at + 1, entry, len) == 0 && at[len + 1] == ' ')
+            return true;
+    return false;
+}
+
+/* The place of the entry that begins so; 0: there is none. */
+static size_t find_entry(const json_t *fault, const char *beginning)
+{
+    size_t at = json_array_size(fault);
+    while (at > 0 && !tc_has_prefix(get_entry(fault, at), beginning))
+        at--;
+    return at;
+}
+
+static bool is_heal(const json_t *fault)
+{
+    return strcmp(get_entry(fault, 0), HEAL) == 0;
 }
 
 uint32_t tc_schedule_count(const json_t *faults)
@@ -27,11 +55,13 @@ void tc_schedule_get_setup(const json_t *faults, struct tc_schedule_setup *out)
     } names[] = {{"powers=", 0}, {"load.transactions=", 1}, {"load.burst=", 1}};
     memset(out, 0, sizeof *out);
     for (size_t i = 0; i < json_array_size(faults); i++) {
-        const char *set = json_string_value(json_object_get(json_array_get(faults, i), "set"));
-        for (size_t k = 0; set && strlen(set) < sizeof *out->sets && k < sizeof names / sizeof *names; k++) {
+        const json_t *fault = json_array_get(faults, i);
+        const size_t at = find_entry(fault, "set = \"");
+        const char *set = at > 0 ? get_entry(fault, at) + strlen("set = \"") : "";
+        for (size_t k = 0; strlen(set) <= sizeof *out->sets && k < sizeof names / sizeof *names; k++) {
             const size_t len = strlen(names[k].prefix);
-            if (strncmp(set, names[k].prefix, len) == 0 && !set[len + strspn(set + len, "0123456789,.")])
-                memcpy(out->sets[names[k].place], set, strlen(set) + 1);
+            if (tc_has_prefix(set, names[k].prefix) && strcmp(set + len + strspn(set + len, "0123456789,."), "\"") == 0)
+                (void)snprintf(out->sets[names[k].place], sizeof *out->sets, "%.*s", (int)strlen(set) - 1, set);
         }
     }
 }
@@ -40,7 +70,7 @@ json_t *tc_schedule_without_traitors(const json_t *faults)
 {
     json_t *fewer = json_copy((json_t *)faults);
     for (size_t i = json_array_size(fewer); i > 0; i--)
-        if (json_object_get(json_array_get(fewer, i - 1), "by"))
+        if (find_entry(json_array_get(fewer, i - 1), TRAITOR))
             json_array_remove(fewer, i - 1);
     if (json_array_size(fewer) < json_array_size(faults))
         return fewer;
@@ -50,72 +80,46 @@ json_t *tc_schedule_without_traitors(const json_t *faults)
 
 json_t *tc_schedule_without_key(const json_t *faults, uint32_t number, const char *key)
 {
-    if (!json_object_get(json_array_get(faults, number), key))
-        return NULL;
-    json_t *simpler = json_deep_copy(faults);
-    json_object_del(json_array_get(simpler, number), key);
+    char beginning[32];
+    (void)snprintf(beginning, sizeof beginning, "%s = ", key);
+    const size_t at = find_entry(json_array_get(faults, number), beginning);
+    json_t *simpler = at > 0 ? json_deep_copy(faults) : NULL;
+    json_array_remove(json_array_get(simpler, number), at);
     return simpler;
 }
 
-static bool is_kind(const json_t *fault, const char *kind)
-{
-    return get_kind(fault) && strcmp(get_kind(fault), kind) == 0;
-}
-
-static bool can_link_cause(const json_t *fault)
-{
-    static const char *const kinds[] = {"drop", "delay", "hold", "reorder", "duplicate"};
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
-        if (is_kind(fault, kinds[i]))
-            return true;
-    return false;
-}
-
-/* The loss of the messages that a lie changes. */
-static json_t *make_loss(const json_t *lie)
-{
-    static const char *const keys[] = {"kind",  "phase", "type", "from", "to",    "except", "by_signer", "share",
-                                       "count", "slots", "at",   "wait", "lasts", "ends",   "seed"};
-    json_t *loss = json_pack("{s:[s]}", "_items", "drop");
-    for (size_t i = 0; loss && i < sizeof keys / sizeof *keys; i++)
-        if (json_object_get(lie, keys[i]) && json_object_set(loss, keys[i], json_object_get(lie, keys[i])) < 0) {
-            json_decref(loss);
-            return NULL;
-        }
-    return loss;
-}
-
+/* A lie keeps only the keys that choose its messages. */
 static json_t *blame_link(const json_t *fault)
 {
-    json_t *blamed = can_link_cause(fault) ? json_deep_copy(fault) : make_loss(fault);
-    json_object_del(blamed, "by");
-    if (json_object_get(blamed, "from") || json_object_set(blamed, "from", json_object_get(fault, "by")) == 0)
-        return blamed;
-    json_decref(blamed);
-    return NULL;
+    static const char kinds[] = " \"drop\" \"delay\" \"hold\" \"reorder\" \"duplicate\" ";
+    static const char keys[] = " kind phase type from to except by_signer share count slots at wait lasts ends seed ";
+    const bool is_lie = !strstr(kinds, get_entry(fault, 0));
+    json_t *blamed = json_pack("[s]", is_lie ? "\"drop\"" : get_entry(fault, 0));
+    for (size_t i = 1; i < json_array_size(fault); i++) {
+        const char *entry = get_entry(fault, i);
+        const bool is_traitor = tc_has_prefix(entry, TRAITOR);
+        if (is_traitor && !find_entry(fault, "from = "))
+            json_array_append_new(blamed, json_sprintf("from = %s", entry + strlen(TRAITOR)));
+        else if (!is_traitor && (!is_lie || has_key(entry, keys)))
+            json_array_append(blamed, json_array_get(fault, i));
+    }
+    return blamed;
 }
 
 json_t *tc_schedule_blame_links(const json_t *faults)
 {
-    json_t *blamed = json_copy((json_t *)faults);
-    bool has_traitor = false, has_failed = false;
-    for (size_t i = 0; i < json_array_size(blamed); i++) {
-        if (!json_object_get(json_array_get(faults, i), "by"))
-            continue;
-        has_traitor = true;
-        has_failed |= json_array_set_new(blamed, i, blame_link(json_array_get(faults, i))) < 0;
-    }
-    if (has_traitor && !has_failed)
-        return blamed;
-    json_decref(blamed);
-    return NULL;
+    json_auto_t *blamed = json_copy((json_t *)faults);
+    for (size_t i = 0; i < json_array_size(blamed); i++)
+        if (find_entry(json_array_get(faults, i), TRAITOR))
+            json_array_set_new(blamed, i, blame_link(json_array_get(faults, i)));
+    return json_equal(blamed, faults) ? NULL : json_incref(blamed);
 }
 
 json_t *tc_schedule_split(const json_t *faults)
 {
     json_t *parts = json_pack("[[]]");
     for (size_t i = 0; i < json_array_size(faults); i++) {
-        if (is_kind(json_array_get(faults, i), HEAL))
+        if (is_heal(json_array_get(faults, i)))
             json_array_append_new(parts, json_array());
         else
             json_array_append(json_array_get(parts, json_array_size(parts) - 1), json_array_get(faults, i));
@@ -138,7 +142,7 @@ uint32_t tc_schedule_count_faults(const json_t *faults)
 {
     uint32_t count = 0;
     for (size_t i = 0; i < json_array_size(faults); i++)
-        count += !is_kind(json_array_get(faults, i), HEAL);
+        count += !is_heal(json_array_get(faults, i));
     return count;
 }
 
@@ -158,7 +162,7 @@ int tc_schedule_check(const json_t *faults, struct tc_error *err)
             return tc_error_set(err, TC_ELIMIT, "expected at most %d faults, found %u", FAULTS_MAX, found);
     }
     for (uint32_t i = 0; i < tc_schedule_count(faults); i++)
-        if (!get_kind(json_array_get(faults, i)))
+        if (*get_entry(json_array_get(faults, i), 0) != '"')
             return tc_error_set(err, TC_EMALFORMED, "fault %u: expected { KIND, … }", i + 1);
     tc_schedule_write_lines(faults, "", &lines);
     if (lines.failed)

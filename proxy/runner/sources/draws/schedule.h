@@ -1,11 +1,9 @@
 /* A schedule as data: a JSON array with one element for each fault. NULL and {} count as schedules without faults. A
  * schedule is never changed, so it can be shared; a function that returns one returns a new reference.
  *
- * lua/hunt/data.lua encodes the Lua values that JSON does not have:
+ * lua/hunt/text.lua makes a table the array of its entries. Each is an integer, a boolean, such an array, or Lua text:
  *
- *   { "drop", by = 1 }          {"_items": ["drop"], "by": 1}
- *   "\0\xff"                    {"_bytes": [0, 255]}
- *   NIL, 0/0, 1/0, -1/0         {"_constant": "nil"}, and "nan", "infinity", "-infinity" */
+ *   { "drop", to = { 1, 2 } }   ["\"drop\"", "to = { 1, 2 }"] */
 #ifndef TC_DRAWS_SCHEDULE_H
 #define TC_DRAWS_SCHEDULE_H
 
@@ -55,22 +53,11 @@ int tc_schedule_check(const json_t *faults, struct tc_error *err);
 
 /* ---- schedule_file.c: schedules as Lua ---- */
 
-struct tc_schedule_file {
-    const char *name, *summary;
-    const json_t *faults;
-    bool has_before;
-    uint32_t before_ds; /* tenths of a second before the attack */
-    uint32_t pace_ms;   /* 0: not stated */
-    bool is_brief;
-    uint64_t decisions;         /* that the attack lasts for at least; 0: not stated */
-    const json_t *signed_types; /* their names; NULL or empty: not stated */
-    const json_t *draw;         /* the argument of lua/hunt/life.lua; NULL: nothing is drawn */
-};
-
-/* These add Lua to `out`: one value; a line for each fault; a whole file. */
+/* These add Lua to `out`: one value; a line for each fault; a whole file, which has the members of `head` before its
+ * faults. A string that is a member of an object is quoted, and one in an array is Lua already. */
 void tc_schedule_write_value(const json_t *value, struct tc_buf *out);
 void tc_schedule_write_lines(const json_t *faults, const char *indent, struct tc_buf *out);
-void tc_schedule_write(const struct tc_schedule_file *file, struct tc_buf *out);
+void tc_schedule_write(const char *name, const json_t *head, const json_t *faults, struct tc_buf *out);
 
 struct tc_schedule_reader;
 
