@@ -267,10 +267,8 @@ end
 ---@param offered experiment.Cell[]
 ---@return experiment.Stage?
 function Batch:await_stage(offered)
-  local c, limit = self.c, 2 * self.c.n + 2
-  for _, cell in ipairs(offered) do
-    if cell.state.is_rare and cell.step then limit = RARE_SLOTS end
-  end
+  local c, is_rare = self.c, lists.any(offered, function(cell) return cell.state.is_rare and cell.step end)
+  local limit = is_rare and RARE_SLOTS or 2 * c.n + 2
   local is_stable = not shape.of(c).rounds and not shape.of(c).blocks and limit < RARE_SLOTS
   local function is_in_vain()
     local count = #self.leaders

@@ -1,7 +1,7 @@
 -- The disturbances that are messages of the traitor. Each row makes its lies from a genuine message, and a row of
 -- moments.lua delivers them. A lie is only what one traitor could send with its own key.
 local changes, messages = require "experiment.changes", require "experiment.messages"
-local false_copies = require "experiment.false_copies"
+local false_copies, lists = require "experiment.false_copies", require "lists"
 local names, variants = require "probes.lib.names", require "experiment.variants"
 
 local get_author, sign, try = messages.get_author, messages.sign, messages.try
@@ -82,10 +82,8 @@ end
 ---@param made? integer other changes of the message that this call has made
 ---@return turncoat.Message[]
 local function draw_variants(stage, m, series, made)
-  local menu, keys, lies = list_variants(stage, m), {}, {}
-  for key in pairs(menu.changes) do
-    keys[#keys + 1] = key
-  end
+  local menu, lies = list_variants(stage, m), {}
+  local keys = lists.keys(menu.changes)
   local count = math.min(#keys, BATCH, math.max(count_affordable(m) - (made or 0), 1))
   local sent = stage.variant_counts[series] or 0
   if sent >= math.max(#keys, 3 * count) then return lies end
@@ -117,13 +115,10 @@ end
 ---@param m turncoat.Message a vote
 ---@return turncoat.Message[]
 local function make_tainted_votes(stage, m)
-  local lies = {}
-  for _, lie in ipairs(stage.cell.detail and {} or draw_variants(stage, m, "tainted " .. m.type)) do
-    if is_for_same_slot(m, lie) and messages.get(lie, "value") == messages.get(m, "value") then
-      lies[#lies + 1] = lie
-    end
-  end
-  return lies
+  return lists.filter(
+    stage.cell.detail and {} or draw_variants(stage, m, "tainted " .. m.type),
+    function(lie) return is_for_same_slot(m, lie) and messages.get(lie, "value") == messages.get(m, "value") end
+  )
 end
 
 -- ---- a certificate of one signer ----
@@ -189,11 +184,8 @@ local function make_own_quorums(stage, m)
       end
     end
   end
-  local short = {} -- a harmless one might be taken first
-  for _, lie in ipairs(lies) do
-    short[#short + 1] = lie.decoded and lie.type == m.type and lacks_quorum(stage.c, lie) and lie or nil
-  end
-  return short
+  -- A harmless one might be taken first.
+  return lists.filter(lies, function(lie) return lie.decoded and lie.type == m.type and lacks_quorum(stage.c, lie) end)
 end
 
 -- ---- a whole block ----

@@ -109,10 +109,8 @@ local function has_collector(c)
   local habit = traffic.habit(shape.of(c).phases[1])
   if habit and habit.is_broadcast then return false end
   if shape.of(c).blocks or shape.of(c).rounds then return false end
-  for _, row in ipairs(c.types) do
-    if row.kind == "certificate" or row.kind == "propose" and not is_first_phase(c, row) then return true end
-  end
-  return false
+  local function is_passed_on(row) return row.kind == "propose" and not is_first_phase(c, row) end
+  return shape.has_kind(c, "certificate") or lists.any(c.types, is_passed_on)
 end
 
 -- ---- slots ----

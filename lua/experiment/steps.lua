@@ -1,4 +1,5 @@
 -- The steps of a state: the types of message that it brings about, at which an experiment can disturb it.
+local lists = require "lists"
 local messages, states = require "experiment.messages", require "experiment.states"
 local shape, traffic = require "probes.lib.shape", require "probes.lib.traffic"
 
@@ -95,10 +96,8 @@ end
 ---@param name string of its step
 function steps.note(list, state, m, name)
   if state.missed and m.kind == "vote" then return end -- the other states have these steps
-  local step, role = nil, steps.get_role(state, name, m.from)
-  for _, other in ipairs(list) do
-    if other.name == name then step = other end
-  end
+  local step = lists.find(list, function(other) return other.name == name end)
+  local role = steps.get_role(state, name, m.from)
   if not step then
     local situation = state.plans[1] and "view change" or state.missed and "catching up" or "normal case"
     if state.restarts and not messages.IS_STATEMENT[m.kind] then situation = "start" end
@@ -107,10 +106,7 @@ function steps.note(list, state, m, name)
   end
   step.has_quorum = step.has_quorum or m:certificates()[1] ~= nil
   if m.kind == "propose" or m.kind == "new_view" then role = "leader" end
-  for _, known in ipairs(step.roles) do
-    if known == role then return end
-  end
-  table.insert(step.roles, role == "backup" and 1 or #step.roles + 1, role)
+  if not lists.has(step.roles, role) then table.insert(step.roles, role == "backup" and 1 or #step.roles + 1, role) end
 end
 
 ---Makes a step of which only the name is known.

@@ -4,7 +4,7 @@
 -- A fault that only met no message still fits: a fixed program may never reach the state that it waits for.
 
 local form = require "hunt.form"
-local matching = require "hunt.matching"
+local lists, matching = require "lists", require "hunt.matching"
 local traitor = require "hunt.lies_traitor"
 
 ---@class ScheduleFit
@@ -38,10 +38,8 @@ end
 ---@param name string?
 ---@return string? mistake
 local function find_missing_message(c, name)
-  if not name or name == "other" then return nil end
-  for _, row in ipairs(c.types) do
-    if row.name == name or row.kind == name then return nil end
-  end
+  local function has_name(row) return row.name == name or row.kind == name end
+  if not name or name == "other" or lists.any(c.types, has_name) then return nil end
   return ('the protocol has no message "%s"'):format(name)
 end
 

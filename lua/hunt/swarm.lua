@@ -326,12 +326,9 @@ for _, names in ipairs { benign, lying } do
   end
 end
 -- A state without a shape above gets one run of each hunt.
-local has_shape = {}
-for _, shape in ipairs(SHAPES) do
-  if shape[1] == "restart_in_scene" then has_shape[shape[2]] = true end
-end
 for _, name in ipairs(Draft.kinds.scene.drawn) do
-  if not has_shape[name] then table.insert(SHAPES, { "restart_in_scene", name, weight = 0 }) end
+  local has_shape = lists.any(SHAPES, function(shape) return shape[1] == "restart_in_scene" and shape[2] == name end)
+  if not has_shape then table.insert(SHAPES, { "restart_in_scene", name, weight = 0 }) end
 end
 
 local function add_shape(d, shape)

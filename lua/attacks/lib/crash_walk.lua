@@ -2,7 +2,7 @@
 -- point with an untried crash. That replica must be back before the next crash, so the latest crash is the cause of a
 -- failure. Only crashes in a recovery or a catch-up follow each other directly.
 local Survey = schedule.use "crash_survey"
-local lists = require "lists"
+local lists, shape = require "lists", require "probes.lib.shape"
 local Tries = require "experiment.tries"
 local states, traffic = require "experiment.states", require "probes.lib.traffic"
 
@@ -297,13 +297,9 @@ function Walk:walk_restarts(c)
   end
 end
 
-local function has_proposals(c)
-  return lists.any(c.types, function(row) return row.kind == "propose" end)
-end
-
 function Walk:walk_situations(c)
   self:walk_decisions(c)
-  if not self.failure and has_proposals(c) then self:walk_view_changes(c) end
+  if not self.failure and shape.has_kind(c, "propose") then self:walk_view_changes(c) end
   if not self.failure then self:walk_restarts(c) end
   if not self.failure and self:find_open(IS_STEADY) then self:walk_decisions(c) end
 end
@@ -367,7 +363,7 @@ end
 -- The stages come first, so that no crash of theirs is tried by its name before.
 function Walk:list_rest(c)
   local rest = {}
-  for _, stage in ipairs { RARE, RESTARTS, has_proposals(c) and VIEW_CHANGES or nil } do
+  for _, stage in ipairs { RARE, RESTARTS, shape.has_kind(c, "propose") and VIEW_CHANGES or nil } do
     if self.tries:is_wanted(stage) and not self.tries:is_tried(stage) then table.insert(rest, { name = stage }) end
   end
   for _, crash in ipairs(lists.filter(self.survey.crashes, is_open)) do
