@@ -67,7 +67,7 @@ static void the_fewest_and_quickest_cells_cover_the_pairs(void **state)
     expect_next(1, "due; b; quick");
     settle(1, "[]", "{'due': 'done', 'b': 'done'}");
     expect_next(1, "quick");
-    json_auto_t *listed = parse("{'g': 7}"), *counted = tc_cells_count(&plan, listed);
+    json_auto_t *listed = parse("{'g': {'listed': 7}}"), *counted = tc_cells_count(&plan, listed);
     json_auto_t *expected =
         parse("{'states': {'g': {'listed': 7, 'tried': 1}}, 'pairs': {'1': true, '2': true, '3': false}}");
     assert_true(json_equal(counted, expected));

@@ -7,7 +7,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define REST "the rest of its walk" /* a part of a case, as a suite's `untested` names it */
 
@@ -23,8 +22,8 @@ struct walk {
 static json_t *list_outcomes(const struct walk *walk)
 {
     json_t *outcomes = json_array();
-    for (size_t i = 0; i < json_array_size(walk->tracks); i++)
-        json_array_extend(outcomes, json_array_get(walk->tracks, i));
+    TC_JSON_EACH (track, walk->tracks)
+        json_array_extend(outcomes, track);
     return outcomes;
 }
 
@@ -72,15 +71,6 @@ static bool can_go_on(const json_t *outcome)
            (tc_json_integer(outcome, "exit") == 1 || tc_json_is(excused ? excused : outcome, "status", "passed"));
 }
 
-static void show_findings(struct tc_campaign *campaign, const json_t *findings)
-{
-    for (size_t i = 0; i < json_array_size(findings) && !tc_json_true(campaign->spec, "is_inside"); i++) {
-        const json_t *finding = json_array_get(findings, i);
-        if (tc_json_is(finding, "state", "new") && !tc_known_has(tc_json_string(finding, "id")))
-            tc_campaign_show_found(campaign, tc_json_string(finding, "headline"));
-    }
-}
-
 static void take_run(struct tc_campaign *campaign, const struct tc_batch_end *end)
 {
     struct walk *walk = campaign->state;
@@ -88,9 +78,11 @@ static void take_run(struct tc_campaign *campaign, const struct tc_batch_end *en
     if (end->state == TC_BATCH_ELSEWHERE)
         return;
     const size_t track = (size_t)tc_json_integer(outcome, "track");
-    json_object_update_new(outcome, tc_outcome_take(end, strtoull(tc_json_string(campaign->spec, "seed"), NULL, 0)));
+    json_object_update_new(outcome, tc_outcome_take(end, tc_json_seed(campaign->spec)));
     json_object_update(outcome, end->tests);
-    show_findings(campaign, json_object_get(outcome, "findings"));
+    TC_JSON_EACH (finding, tc_json_true(campaign->spec, "is_inside") ? NULL : json_object_get(outcome, "findings"))
+        if (tc_json_is(finding, "state", "new") && !tc_known_has(tc_json_string(finding, "id")))
+            tc_campaign_show_found(campaign, tc_json_string(finding, "headline"));
     const json_t *report = json_object_get(outcome, "walk");
     if (track == walk->plan.track_count || !report)
         return;
@@ -116,10 +108,9 @@ static bool begin_tracks(struct tc_campaign *campaign)
 static bool narrow_findings(struct tc_campaign *campaign, json_t *outcome)
 {
     const struct walk *walk = campaign->state;
-    const json_t *findings = json_object_get(outcome, "findings");
     json_auto_t *ids = json_array();
-    for (size_t i = 0; i < json_array_size(findings) && tc_json_true(outcome, "can_narrow"); i++) {
-        const char *id = tc_json_string(json_array_get(findings, i), "id");
+    TC_JSON_EACH (finding, tc_json_true(outcome, "can_narrow") ? json_object_get(outcome, "findings") : NULL) {
+        const char *id = tc_json_string(finding, "id");
         if (!tc_known_has(id) && !tc_json_has(walk->narrowed, id))
             json_array_append_new(ids, json_string(id));
         tc_json_set(walk->narrowed, id, json_true());
@@ -135,10 +126,9 @@ static bool narrow_findings(struct tc_campaign *campaign, json_t *outcome)
 static bool try_variants(struct tc_campaign *campaign, const json_t *outcome)
 {
     const struct walk *walk = campaign->state;
-    const json_t *variants = json_object_get(outcome, "variants");
     const size_t before = json_object_size(walk->varied);
-    for (size_t i = 0; i < json_array_size(variants); i++) {
-        json_auto_t *argument = json_sprintf("point=%s", json_string_value(json_array_get(variants, i)));
+    TC_JSON_EACH (variant, json_object_get(outcome, "variants")) {
+        json_auto_t *argument = json_sprintf("point=%s", json_string_value(variant));
         if (!argument || tc_json_has(walk->varied, json_string_value(argument)))
             continue;
         tc_json_set(walk->varied, json_string_value(argument), json_true());
@@ -153,9 +143,9 @@ static bool examine_findings(struct tc_campaign *campaign)
 {
     json_auto_t *outcomes = list_outcomes(campaign->state);
     bool has_added = false;
-    for (size_t i = 0; i < json_array_size(outcomes) && !tc_json_true(campaign->spec, "is_inside"); i++) {
-        has_added |= try_variants(campaign, json_array_get(outcomes, i));
-        has_added |= narrow_findings(campaign, json_array_get(outcomes, i));
+    TC_JSON_EACH (outcome, tc_json_true(campaign->spec, "is_inside") ? NULL : outcomes) {
+        has_added |= try_variants(campaign, outcome);
+        has_added |= narrow_findings(campaign, outcome);
     }
     return has_added;
 }
@@ -174,15 +164,10 @@ static void excuse_premises(const struct tc_campaign *campaign, const json_t *ou
 {
     static const char *const replaced[] = {"text", "can_retry", "lacks_check", "remarks"};
     int64_t shown = campaign->is_partial ? INT64_MAX : -1;
-    json_t *outcome;
-    size_t i;
-    json_array_foreach(outcomes, i, outcome)
-    {
+    TC_JSON_EACH (outcome, outcomes)
         if (tc_json_true(json_object_get(outcome, "walk"), "shows_premise") && get_weight(outcome) > shown)
             shown = get_weight(outcome);
-    }
-    json_array_foreach(outcomes, i, outcome)
-    {
+    TC_JSON_EACH (outcome, outcomes) {
         json_t *excused = json_object_get(json_object_get(outcome, "walk"), "excused");
         if (!excused || get_weight(outcome) > shown)
             continue;
@@ -209,24 +194,21 @@ static void omit_rest(const struct walk *walk, const json_t *outcomes, json_t *r
     }
     if (why)
         tc_outcome_omit(result, REST, "%zu of its points and stages were left, because %s", left, why);
-    for (size_t i = 0; i < json_array_size(outcomes); i++)
-        if (tc_json_true(json_object_get(json_array_get(outcomes, i), "walk"), "lacks_offers"))
+    TC_JSON_EACH (outcome, outcomes)
+        if (tc_json_true(json_object_get(outcome, "walk"), "lacks_offers"))
             tc_outcome_omit(result, REST, "the attack has found more points than a walk can list");
 }
 
 static void note_skipped(const json_t *outcomes, json_t *result)
 {
     json_auto_t *names = json_object();
-    const char *pattern = NULL, *name = NULL;
-    for (size_t i = 0; i < json_array_size(outcomes); i++) {
-        const json_t *report = json_object_get(json_array_get(outcomes, i), "walk");
-        const json_t *skipped = json_array_get(json_object_get(report, "skipped"), 0);
-        const json_t *list = json_object_get(skipped, "names");
+    const char *pattern = NULL;
+    TC_JSON_EACH (outcome, outcomes) {
+        const json_t *skipped = json_array_get(json_object_get(json_object_get(outcome, "walk"), "skipped"), 0);
         pattern = skipped ? tc_json_string(skipped, "pattern") : pattern;
-        for (size_t k = 0; (name = json_string_value(json_array_get(list, k))); k++) {
-            tc_json_set(names, name, json_true());
-            tc_outcome_remark(result, TC_REMARK_GAP, NULL, "because of skip: %s", name);
-        }
+        TC_JSON_EACH (name, json_object_get(skipped, "names"))
+            if (json_object_set(names, json_string_value(name), json_true()) == 0)
+                tc_outcome_remark(result, TC_REMARK_GAP, NULL, "because of skip: %s", json_string_value(name));
     }
     if (json_object_size(names) > 0)
         tc_outcome_note(result, "%s: skip \"%s\" left %zu untried, such as \"%s\".", tc_json_string(result, "scenario"),
@@ -238,31 +220,26 @@ static void note_skipped(const json_t *outcomes, json_t *result)
 
 static void note_coverage(const struct walk *walk, json_t *result)
 {
-    const json_t *surveys = json_array_get(walk->tracks, 0);
-    json_auto_t *listed = json_object();
-    for (size_t i = 0; i < json_array_size(surveys); i++)
-        json_object_update(listed, json_object_get(json_object_get(json_array_get(surveys, i), "walk"), "listed"));
-    json_auto_t *coverage = tc_cells_count(&walk->plan, listed);
+    json_auto_t *surveyed = json_object();
+    TC_JSON_EACH (survey, json_array_get(walk->tracks, 0))
+        json_object_update(surveyed, json_object_get(json_object_get(survey, "walk"), "states"));
+    json_auto_t *coverage = tc_cells_count(&walk->plan, surveyed);
+    const json_t *states = json_object_get(coverage, "states"), *pairs = json_object_get(coverage, "pairs");
     int64_t tried = 0, possible = 0;
     size_t covered = 0;
-    const char *name;
-    json_t *item;
-    json_object_foreach(json_object_get(coverage, "states"), name, item)
-    {
-        tried += tc_json_integer(item, "tried");
-        possible += tc_json_integer(item, "listed");
+    TC_JSON_KEYS (name, states) {
+        tried += tc_json_integer(json_object_get(states, name), "tried");
+        possible += tc_json_integer(json_object_get(states, name), "listed");
     }
-    json_object_foreach(json_object_get(coverage, "pairs"), name, item)
-    {
-        covered += json_is_true(item);
-    }
+    TC_JSON_KEYS (name, pairs)
+        covered += tc_json_true(pairs, name);
     if (possible == 0)
         return;
     json_object_set(result, "experiments", coverage);
     tc_outcome_note(result,
                     "The walk made %" PRId64 " of %" PRId64 " possible experiments. They cover %zu of %zu pairs of "
                     "states, steps, disturbances and moments.",
-                    tried, possible, covered, json_object_size(json_object_get(coverage, "pairs")));
+                    tried, possible, covered, json_object_size(pairs));
 }
 
 static json_t *conclude(const struct tc_campaign *campaign)
@@ -281,9 +258,9 @@ static json_t *conclude(const struct tc_campaign *campaign)
     note_skipped(outcomes, result);
     if (walk->plan.has_survey)
         note_coverage(walk, result);
-    for (size_t i = 0; i < json_array_size(outcomes); i++) {
-        json_object_del(json_array_get(outcomes, i), "walk");
-        json_object_del(json_array_get(outcomes, i), "track");
+    TC_JSON_EACH (outcome, outcomes) {
+        json_object_del(outcome, "walk");
+        json_object_del(outcome, "track");
     }
     return result;
 }

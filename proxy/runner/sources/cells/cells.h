@@ -20,7 +20,7 @@ json_t *tc_cells_list_words(const json_t *spec, const json_t *tests);
 /* Makes that run. Its outcome lacks the claims that other runs settle, and has the member `walk` with these:
  *
  *   batch, offers, skipped   as in its result.json
- *   listed                   how many cells it has found of each group
+ *   states                   of its table `experiments`
  *   lacks_offers             the run has offered more than result.json keeps
  *   shows_premise            true if it does
  *   excused                  its outcome if another run shows the premise; missing if no other run can */

@@ -24,14 +24,11 @@ static const char *get_like(const json_t *cell, const char *outcome)
 /* Puts the cell's pairs into the object with this value, or removes them for NULL. */
 static void mark_pairs(json_t *pairs, const json_t *cell, json_t *value)
 {
-    const json_t *list = json_object_get(cell, "pairs");
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *pair = json_string_value(json_array_get(list, i));
-        if (pair && value)
-            json_object_set(pairs, pair, value);
-        else if (pair)
-            json_object_del(pairs, pair);
-    }
+    TC_JSON_EACH (pair, json_object_get(cell, "pairs"))
+        if (value)
+            json_object_set(pairs, json_string_value(pair), value);
+        else
+            json_object_del(pairs, json_string_value(pair));
 }
 
 static struct tc_cells_track *add_track(struct tc_cells_plan *plan)
@@ -66,25 +63,15 @@ void tc_cells_free(struct tc_cells_plan *plan)
 
 /* ---- choosing ---- */
 
-static size_t count_gain(const json_t *cell, const json_t *open)
-{
-    const json_t *list = json_object_get(cell, "pairs");
-    size_t gain = 0;
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *pair = json_string_value(json_array_get(list, i));
-        gain += pair && json_object_get(open, pair);
-    }
-    return gain;
-}
-
 /* The quickest of the cells that have the most open pairs; NULL: none has any. */
 static json_t *find_best(const json_t *cells, const json_t *open)
 {
-    json_t *best = NULL, *cell;
-    size_t best_gain = 0, i;
-    json_array_foreach(cells, i, cell)
-    {
-        const size_t gain = count_gain(cell, open);
+    json_t *best = NULL;
+    size_t best_gain = 0;
+    TC_JSON_EACH (cell, cells) {
+        size_t gain = 0;
+        TC_JSON_EACH (pair, json_object_get(cell, "pairs"))
+            gain += json_object_get(open, json_string_value(pair)) != NULL;
         const bool is_quicker = tc_json_number(cell, "seconds") < tc_json_number(best, "seconds");
         if (gain > best_gain || (best && gain == best_gain && is_quicker)) {
             best = cell;
@@ -98,46 +85,32 @@ static json_t *find_best(const json_t *cells, const json_t *open)
 static void cover_pairs(json_t *queue, const json_t *candidates, json_t *pairs)
 {
     json_auto_t *open = json_copy(pairs);
-    for (size_t i = 0; i < json_array_size(queue); i++)
-        mark_pairs(open, json_array_get(queue, i), NULL);
+    TC_JSON_EACH (cell, queue)
+        mark_pairs(open, cell, NULL);
     for (json_t *cell; (cell = find_best(candidates, open));) {
         json_array_append(queue, cell);
         mark_pairs(open, cell, NULL);
     }
 }
 
-/* The cells in their order, but each behind the earlier ones that would spoil a cluster alike. */
-static json_t *group_spoilers(const json_t *cells)
-{
-    json_auto_t *groups = json_object();
-    json_t *grouped = json_array(), *item;
-    const char *like;
-    size_t i;
-    json_array_foreach(cells, i, item)
-    {
-        json_array_append(tc_outcome_open(groups, get_like(item, "stuck"), json_array), item);
-    }
-    json_object_foreach(groups, like, item)
-    {
-        json_array_extend(grouped, item);
-    }
-    return grouped;
-}
-
+/* Each cell comes behind the earlier ones that would spoil a cluster alike. */
 static json_t *choose_cells(const struct tc_cells_plan *plan)
 {
-    json_auto_t *chosen = json_array(), *others = json_array(), *pairs = json_object();
-    const char *name;
-    json_t *cell;
-    json_object_foreach(plan->cells, name, cell)
-    {
+    json_auto_t *chosen = json_array(), *others = json_array(), *pairs = json_object(), *groups = json_object();
+    json_t *grouped = json_array();
+    TC_JSON_KEYS (name, plan->cells) {
+        json_t *cell = json_object_get(plan->cells, name);
         if (tc_json_true(cell, "is_survey"))
             continue;
         json_array_append(tc_json_true(cell, "is_due") ? chosen : others, cell);
         mark_pairs(pairs, cell, json_true());
     }
     cover_pairs(chosen, others, pairs);
-    return group_spoilers(chosen);
+    TC_JSON_EACH (cell, chosen)
+        json_array_append(tc_outcome_open(groups, get_like(cell, "stuck"), json_array), cell);
+    TC_JSON_KEYS (like, groups)
+        json_array_extend(grouped, json_object_get(groups, like));
+    return grouped;
 }
 
 /* ---- cutting ---- */
@@ -146,8 +119,8 @@ static double find_batch_seconds(const struct tc_cells_plan *plan, const json_t 
 {
     const double least = BATCH_STARTS * plan->start_seconds;
     double share = 0;
-    for (size_t i = 0; i < json_array_size(chosen); i++)
-        share += tc_json_number(json_array_get(chosen, i), "seconds") / BATCHES_ENOUGH;
+    TC_JSON_EACH (cell, chosen)
+        share += tc_json_number(cell, "seconds") / BATCHES_ENOUGH;
     return share > least ? share : least;
 }
 
@@ -160,10 +133,8 @@ bool tc_cells_cut(struct tc_cells_plan *plan)
     const double seconds_max = find_batch_seconds(plan, chosen);
     struct tc_cells_track *track = NULL;
     double seconds = 0;
-    size_t bytes = 0, i;
-    json_t *cell;
-    json_array_foreach(chosen, i, cell)
-    {
+    size_t bytes = 0;
+    TC_JSON_EACH (cell, chosen) {
         const size_t own_bytes = strlen(get_name(cell)) + strlen(JOINT);
         if (!track || seconds > seconds_max || bytes + own_bytes > TC_CELLS_TEXT_MAX) {
             track = add_track(plan);
@@ -178,33 +149,29 @@ bool tc_cells_cut(struct tc_cells_plan *plan)
         tc_json_set(cell, "is_planned", json_true());
         mark_pairs(track->pairs, cell, json_true());
     }
-    for (i = 2; i < plan->track_count; i++) /* a pair belongs to the first track that has it */
+    for (size_t i = 2; i < plan->track_count; i++) /* a pair belongs to the first track that has it */
         for (size_t earlier = 1; earlier < i; earlier++)
-            for (size_t k = 0; k < json_array_size(plan->tracks[earlier].queue); k++)
-                mark_pairs(plan->tracks[i].pairs, json_array_get(plan->tracks[earlier].queue, k), NULL);
+            TC_JSON_EACH (cell, plan->tracks[earlier].queue)
+                mark_pairs(plan->tracks[i].pairs, cell, NULL);
     return true;
 }
 
 bool tc_cells_write_next(const struct tc_cells_track *track, struct tc_buf *out)
 {
     json_auto_t *names = json_object();
-    size_t bytes = 0, i;
-    const char *name;
-    json_t *item;
-    json_array_foreach(track->end ? NULL : track->queue, i, item)
-    {
+    size_t bytes = 0;
+    TC_JSON_EACH (item, track->end ? NULL : track->queue) {
         const char *after = tc_json_string(item, "follows");
         const bool needs_after = *after && !tc_json_has(names, after) && !tc_json_is(track->outcomes, after, "stuck");
         bytes += strlen(get_name(item)) + strlen(JOINT) + (needs_after ? strlen(after) + strlen(JOINT) : 0);
-        if (i > 0 && bytes > TC_CELLS_TEXT_MAX)
+        if (json_object_size(names) > 0 && bytes > TC_CELLS_TEXT_MAX)
             break;
         if (needs_after)
             tc_json_set(names, after, json_true());
         tc_json_set(names, get_name(item), json_true());
     }
     const char *joint = "";
-    json_object_foreach(names, name, item)
-    {
+    TC_JSON_KEYS (name, names) {
         tc_buf_format(out, "%s%s", joint, name);
         joint = JOINT;
     }
@@ -240,10 +207,7 @@ static bool settle_cell(const struct tc_cells_plan *plan, struct tc_cells_track 
 
 static void take_offers(struct tc_cells_plan *plan, const json_t *offers)
 {
-    json_t *cell;
-    size_t i;
-    json_array_foreach(offers, i, cell)
-    {
+    TC_JSON_EACH (cell, offers) {
         if (!*get_name(cell) || json_object_get(plan->cells, get_name(cell)))
             continue;
         json_object_set(plan->cells, get_name(cell), cell);
@@ -263,28 +227,22 @@ static bool is_open(const struct tc_cells_track *track, const json_t *cell)
 static void prune_queue(struct tc_cells_track *track)
 {
     json_auto_t *old = track->queue, *last = json_array();
-    json_t *cell;
-    size_t i;
     track->queue = json_array();
-    json_array_foreach(old, i, cell)
-    {
+    TC_JSON_EACH (cell, old)
         if (is_open(track, cell) && !is_barred(track, cell, "stuck"))
             json_array_append(track->queue, cell);
         else if (is_open(track, cell) && tc_json_true(cell, "is_due"))
             json_array_append(last, cell);
-    }
     json_array_extend(track->queue, last);
 }
 
 static void add_alternatives(const struct tc_cells_plan *plan, struct tc_cells_track *track)
 {
     json_auto_t *candidates = json_array();
-    const char *name;
-    json_t *cell;
     if (json_array_size(track->queue) == 0 && track->extra_runs++ >= EXTRA_RUNS_MAX)
         return;
-    json_object_foreach(plan->cells, name, cell)
-    {
+    TC_JSON_KEYS (name, plan->cells) {
+        json_t *cell = json_object_get(plan->cells, name);
         if (!tc_json_true(cell, "is_planned") && is_open(track, cell) && !is_barred(track, cell, "stuck"))
             json_array_append(candidates, cell);
     }
@@ -307,7 +265,6 @@ static const char *find_end(const struct tc_cells_track *track, bool has_news)
 void tc_cells_settle(struct tc_cells_plan *plan, struct tc_cells_track *track, const json_t *offers,
                      const json_t *batch)
 {
-    const json_t *reports = json_object_get(batch, "outcomes");
     bool has_news = false;
     track->runs++;
     if (track == plan->tracks && track->runs == 1) {
@@ -316,8 +273,8 @@ void tc_cells_settle(struct tc_cells_plan *plan, struct tc_cells_track *track, c
     }
     if (track == plan->tracks)
         take_offers(plan, offers);
-    for (size_t i = 0; i < json_array_size(reports); i++)
-        has_news |= settle_cell(plan, track, json_array_get(reports, i));
+    TC_JSON_EACH (report, json_object_get(batch, "outcomes"))
+        has_news |= settle_cell(plan, track, report);
     prune_queue(track);
     add_alternatives(plan, track);
     track->end = find_end(track, has_news);
@@ -325,24 +282,21 @@ void tc_cells_settle(struct tc_cells_plan *plan, struct tc_cells_track *track, c
 
 /* ---- coverage ---- */
 
-json_t *tc_cells_count(const struct tc_cells_plan *plan, json_t *listed)
+json_t *tc_cells_count(const struct tc_cells_plan *plan, const json_t *states)
 {
-    json_t *groups = json_object(), *pairs = json_object(), *item;
-    const char *name;
-    json_object_foreach(listed, name, item)
-    {
-        tc_json_set(groups, name, json_pack("{s:O, s:i}", "listed", item, "tried", 0));
+    json_t *groups = json_object(), *pairs = json_object();
+    TC_JSON_KEYS (name, states) {
+        json_t *listed = json_object_get(json_object_get(states, name), "listed");
+        tc_json_set(groups, name, json_pack("{s:O, s:i}", "listed", listed, "tried", 0));
     }
-    json_object_foreach(plan->cells, name, item)
-    {
-        mark_pairs(pairs, item, json_false());
-    }
-    json_object_foreach(plan->cells, name, item)
-    {
-        json_t *tried = json_object_get(json_object_get(groups, tc_json_string(item, "group")), "tried");
-        if (!tc_json_true(item, "is_tried"))
+    TC_JSON_KEYS (name, plan->cells)
+        mark_pairs(pairs, json_object_get(plan->cells, name), json_false());
+    TC_JSON_KEYS (name, plan->cells) {
+        const json_t *cell = json_object_get(plan->cells, name);
+        json_t *tried = json_object_get(json_object_get(groups, tc_json_string(cell, "group")), "tried");
+        if (!tc_json_true(cell, "is_tried"))
             continue;
-        mark_pairs(pairs, item, json_true());
+        mark_pairs(pairs, cell, json_true());
         json_integer_set(tried, json_integer_value(tried) + 1);
     }
     return json_pack("{s:o, s:o}", "states", groups, "pairs", pairs);

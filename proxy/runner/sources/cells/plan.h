@@ -58,7 +58,7 @@ bool tc_cells_write_next(const struct tc_cells_track *track, struct tc_buf *out)
 void tc_cells_settle(struct tc_cells_plan *plan, struct tc_cells_track *track, const json_t *offers,
                      const json_t *batch);
 
-/* The table `experiments` of the whole walk. `listed` has the number of cells of each group. The caller releases it. */
-json_t *tc_cells_count(const struct tc_cells_plan *plan, json_t *listed);
+/* The table `experiments` of the whole walk. `states` is that member of its surveys' tables. The caller releases it. */
+json_t *tc_cells_count(const struct tc_cells_plan *plan, const json_t *states);
 
 #endif

@@ -3,9 +3,6 @@
 
 #include "proxy/base/words.h"
 #include "proxy/runner/sources/outcome.h"
-#include "reports/json.h"
-
-#include <stdlib.h>
 
 #define INCONCLUSIVE 3
 
@@ -24,12 +21,10 @@ static bool is_unmet(const json_t *claim)
 /* The outcome that the run would have without the open claims of these names. It keeps the run's files. */
 static json_t *excuse_claims(json_t *result, const json_t *outcome, const char *names)
 {
-    static const char *const kept[] = {"dir", "unfit", "can_narrow"};
     json_auto_t *copy = json_copy(result);
-    json_t *claims = json_array(), *claim;
-    size_t i, unmet = 0;
-    json_array_foreach(json_object_get(result, "claims"), i, claim)
-    {
+    json_t *claims = json_array();
+    size_t unmet = 0;
+    TC_JSON_EACH (claim, json_object_get(result, "claims")) {
         if (is_unmet(claim) && tc_list_has(names, tc_json_string(claim, "name")))
             continue;
         json_array_append(claims, claim);
@@ -39,24 +34,16 @@ static json_t *excuse_claims(json_t *result, const json_t *outcome, const char *
     const int code = (int)tc_json_integer(outcome, "exit");
     tc_json_set(copy, "claims", claims);
     json_t *excused = tc_outcome_of_run(copy, code == INCONCLUSIVE && has_changed && unmet == 0 ? 0 : code, "");
-    for (i = 0; i < sizeof kept / sizeof *kept; i++)
-        json_object_set(excused, kept[i], json_object_get(outcome, kept[i]));
+    tc_json_share(excused, outcome, "dir unfit can_narrow");
     return excused;
 }
 
 static json_t *read_walk(const json_t *result)
 {
-    static const char *const names[] = {"batch", "offers", "skipped", "lacks_offers"};
     const json_t *premise = tc_json_find(json_object_get(result, "claims"), "name", "premise");
-    json_t *walk = json_pack("{s:b, s:{}}", "shows_premise", tc_json_is(premise, "outcome", "shown"), "listed");
-    json_t *count;
-    const char *group;
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        json_object_set(walk, names[i], json_object_get(result, names[i]));
-    json_object_foreach(json_object_get(json_object_get(result, "experiments"), "states"), group, count)
-    {
-        json_object_set(json_object_get(walk, "listed"), group, json_object_get(count, "listed"));
-    }
+    json_t *walk = json_pack("{s:b}", "shows_premise", tc_json_is(premise, "outcome", "shown"));
+    tc_json_share(walk, result, "batch offers skipped lacks_offers");
+    tc_json_share(walk, json_object_get(result, "experiments"), "states");
     return walk;
 }
 
@@ -64,8 +51,7 @@ static json_t *read_walk(const json_t *result)
 json_t *tc_cells_make_run(const struct tc_job *job, struct tc_error *err)
 {
     json_auto_t *words = tc_cells_list_words(job->spec, job->tests), *result = NULL;
-    const uint64_t seed = strtoull(tc_json_string(job->spec, "seed"), NULL, 0);
-    json_auto_t *whole = tc_outcome_make_run(job, words, seed, &result, err);
+    json_auto_t *whole = tc_outcome_make_run(job, words, tc_json_seed(job->spec), &result, err);
     const json_t *batch = json_object_get(result, "batch");
     if (!whole || !batch)
         return json_incref(whole);

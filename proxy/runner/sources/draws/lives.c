@@ -7,7 +7,7 @@
 #include "proxy/base/net/loop.h"
 #include "proxy/runner/queue.h"
 #include "reports/findings/known.h"
-#include "reports/json.h"
+#include "reports/json_items.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -301,9 +301,9 @@ void tc_lives_make_life(const struct tc_job *job, json_t *outcome)
     json_auto_t *offer = offer_runs(job, rest);
     struct life life = {.job = job, .first = tc_draws_get_due(job->spec, rest, 0)};
     bool is_made[TC_DRAWS_LIFE_OFFER] = {0};
-    perform_life(&life,
-                 json_pack("{s:I, s:O, s:O, s:O}", "seed", (json_int_t)tc_draws_get_seed(job->spec, 0), "runs", offer,
-                           "had", json_object_get(job->hints, "had"), "sent", json_object_get(job->hints, "sent")));
+    json_t *draw = json_pack("{s:I, s:O}", "seed", (json_int_t)tc_draws_get_seed(job->spec, 0), "runs", offer);
+    tc_json_share(draw, job->hints, "had sent");
+    perform_life(&life, draw);
     /* The table of a run names the next one by its place in the offer, from 1. */
     size_t place = 0;
     for (uint32_t turn = 0; turn <= life.whole->mark_count && place < json_array_size(offer) && !is_made[place];
@@ -347,7 +347,6 @@ static int choose_pace_ms(const json_t *spec, const struct tc_run_outcome *whole
  * rare. A known one does not end the hunt either. */
 static void read_first_survey(const struct life *life, json_t *outcome)
 {
-    static const char *const facts[] = {"limits", "pairs_of", "setups", "has_clients"};
     const struct tc_run_outcome *whole = life->whole;
     json_t *unprovoked = json_object();
     for (uint32_t i = 0; i < whole->finding_count; i++)
@@ -358,8 +357,7 @@ static void read_first_survey(const struct life *life, json_t *outcome)
                           choose_pace_ms(life->job->spec, whole), "survey_ms",
                           tc_json_count(whole->duration_ns / MILLISECOND_NS), "may_be_first",
                           !whole->is_slow_to_start));
-    for (size_t i = 0; i < sizeof facts / sizeof *facts; i++)
-        json_object_set(outcome, facts[i], json_object_get(life->handed, facts[i]));
+    tc_json_share(outcome, life->handed, "limits pairs_of setups has_clients");
     add_findings(life, outcome, outcome);
     add_reached(life, NULL, outcome);
     const bool has_failed = life->error.code && life->error.code != TC_EINTERRUPTED;
@@ -387,11 +385,9 @@ json_t *tc_lives_survey(const struct tc_job *job, struct tc_error *err)
     if (is_first)
         read_first_survey(&life, outcome);
     /* A setting that has a finding would hide those of the lies beside it, so its messages are not swept. */
-    if (!is_first && has_provoked(&life)) {
+    if (!is_first && has_provoked(&life))
         add_findings(&life, job->hints, outcome);
-    } else {
-        json_object_set(outcome, "sent", json_object_get(life.handed, "sent"));
-        json_object_set(outcome, "unlisted", json_object_get(life.handed, "unlisted"));
-    }
+    else
+        tc_json_share(outcome, life.handed, "sent unlisted");
     return outcome;
 }
