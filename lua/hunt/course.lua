@@ -219,7 +219,10 @@ local function count_decisions(c, run)
 end
 
 -- A flood lasts until the oracle growth has seen enough of it.
-local function is_flood(f) return f.state.kind.oracle == "growth" and f.state.stage == "active" and f.state.has_acted end
+local function is_flood(f)
+  local state = f.state
+  return state.kind.oracle == "growth" and state.stage == "active" and state.has_acted
+end
 
 ---@param c table
 ---@param run PartRun

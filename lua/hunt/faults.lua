@@ -230,7 +230,10 @@ faults.skew = {
   needs = { seconds = "number" },
   keys = { "rate" },
   actions = { "skew" },
-  draw = function(_, r, cast) return { node = cast.target(r), seconds = r:pick { 0, -5 }, rate = r:pick { 0.3, 3 } } end,
+  draw = function(_, r, cast)
+    local node = cast.target(r)
+    return { node = node, seconds = r:pick { 0, -5 }, rate = r:pick { 0.3, 3 } }
+  end,
   strike = function(c, id, f) c:skew(id, f.seconds, f.rate) end,
   mend = function(c, id) c:repair(id) end,
 }
@@ -268,7 +271,10 @@ faults.throttle = {
   clients = true,
   is_planned = true,
   needs = { seconds = "number", lasts = "number" },
-  draw = function(_, r, cast) return { seconds = cast.time(r, { 0.3, 0.7, 1.2 }), at = 0, lasts = cast.time(r, { 4 }) } end,
+  draw = function(_, r, cast)
+    local seconds = cast.time(r, { 0.3, 0.7, 1.2 })
+    return { seconds = seconds, at = 0, lasts = cast.time(r, { 4 }) }
+  end,
   message = function(c, f, m)
     local link = m.from .. " " .. m.to
     local due = math.min(math.max(f.memory[link] or 0, c.now), f.state.due)

@@ -50,7 +50,10 @@ incidents.power_off = {
 incidents.fail_sync = {
   actions = { "fail_sync", "power_off", "restart" },
   restarts = true,
-  draw = function(_, r, cast) return { node = cast.target(r), lasts = cast.time(r, { 0.3, 1 }), ends = r:int(1, 3) } end,
+  draw = function(_, r, cast)
+    local node = cast.target(r)
+    return { node = node, lasts = cast.time(r, { 0.3, 1 }), ends = r:int(1, 3) }
+  end,
   strike = function(c, id) c:fail_sync(id) end,
   mend = function(c, id)
     c:power_off(id, "all")

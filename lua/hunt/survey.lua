@@ -101,7 +101,8 @@ function Survey:list_types(c)
     room = room - #text - more
     return room >= 0 and not text:find('[%c"\\\128-\255]')
   end
-  for _, row in ipairs(lists.rank(self.rows, function(row) return row.is_leading and 1 or 0 end)) do -- few replicas lead
+  -- Few replicas lead, so their types choose a sender first.
+  for _, row in ipairs(lists.rank(self.rows, function(row) return row.is_leading and 1 or 0 end)) do
     if fits(row.type, 220) then
       table.insert(sent, describe_row(c, row, self.draw.setting, chosen))
       unlisted = unlisted - 1 + (sent[#sent].by and #row.paths or 0)
