@@ -52,6 +52,7 @@ struct narrowing {
     json_t *answers; /* the outcome */
     size_t trials;   /* runs with points */
     bool has_failed; /* a run has ended with an error */
+    bool is_stopped;
 };
 
 static void add_line(const struct narrowing *n, const char *label, const char *text)
@@ -62,9 +63,11 @@ static void add_line(const struct narrowing *n, const char *label, const char *t
 
 static bool shows_finding(struct narrowing *n, struct tc_run_request request, const json_t *finding)
 {
+    struct tc_error err = {0};
     request.dir = NULL;
-    json_auto_t *run = tc_triage_describe_run(tc_triage_run(request, NULL, &(struct tc_error){0}));
-    n->has_failed = !run || tc_job_is_stopped();
+    json_auto_t *run = tc_triage_describe_run(tc_triage_run(request, NULL, &err));
+    n->is_stopped = err.code == TC_EINTERRUPTED || tc_job_is_stopped();
+    n->has_failed = !run || n->is_stopped;
     return tc_json_find(json_object_get(run, "findings"), "id", tc_json_string(finding, "id")) != NULL;
 }
 
@@ -275,7 +278,7 @@ static json_t *narrow_findings(const struct tc_run_request *request, const char 
     for (size_t i = 0; tc_json_has(result, "tries") && i < json_array_size(causes); i++)
         if (is_wanted(ids, json_array_get(causes, i)))
             narrow_points(&n, json_array_get(causes, i));
-    if (is_wanted(ids, first) && find_first_loss(result) != TC_NEVER_NS && !tc_job_is_stopped())
+    if (is_wanted(ids, first) && find_first_loss(result) != TC_NEVER_NS && !n.is_stopped)
         narrow_losses(&n, first);
     snprintf(page, sizeof page, "%s/report.html", dir);
     if (!result || tc_json_save(dir, "result.json", result, &err) < 0 ||
