@@ -96,4 +96,14 @@ function text.encode(members)
   return data
 end
 
+local function select_faults(declared) return table.move(declared, 1, #declared, 1, {}) end
+local function skip_name() return select_faults end
+
+---The globals with which a schedule's file returns its faults. That of a known finding begins with finding { … }.
+---@return table<string, any>
+function text.make_globals()
+  local numbers = { mininteger = math.mininteger, maxinteger = math.maxinteger, huge = math.huge }
+  return { schedule = skip_name, finding = skip_name, NIL = NIL, math = numbers }
+end
+
 return text

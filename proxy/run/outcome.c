@@ -54,9 +54,6 @@ static void add_up_faults(const struct tc_run *run, struct tc_run_outcome *out)
     out->traitors = run->session.ledger->traitors;
     tc_nodeset_union(&out->traitors, &faults->signed_for);
     out->effective = faults->effective;
-    out->choices = 0;
-    for (int verb = 0; verb < TC_VERB_COUNT; verb++)
-        out->choices += tc_engine_stats(run->session.engine)->asked[verb];
 }
 
 void tc_run_outcome_begin_again(struct tc_run *run, uint64_t real_ns)
@@ -67,12 +64,10 @@ void tc_run_outcome_begin_again(struct tc_run *run, uint64_t real_ns)
     assert(out->mark_count < TC_EARLIER_ATTACKS_MAX);
     add_up_faults(run, out);
     out->marks[out->mark_count++] = (struct tc_outcome_mark){.effective = out->effective,
-                                                             .choices = out->choices,
                                                              .decided = out->decided,
                                                              .real_ns = real_ns,
                                                              .schedule_len = out->schedule_len,
-                                                             .state_count = out->coverage.reach.state_count,
-                                                             .has_traitor = !tc_nodeset_empty(&out->traitors)};
+                                                             .state_count = out->coverage.reach.state_count};
     out->_phase_ns[TC_RUN_AFTER] = 0;
 }
 

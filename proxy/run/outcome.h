@@ -23,10 +23,9 @@ struct tc_outcome_finding {
 
 /* The sums of a run at the moment when its attack began again. */
 struct tc_outcome_mark {
-    uint64_t effective, choices, decided, real_ns;
+    uint64_t effective, decided, real_ns;
     size_t schedule_len;
     uint32_t state_count; /* of coverage.reach */
-    bool has_traitor;
 };
 
 struct tc_run_outcome {
@@ -41,7 +40,7 @@ struct tc_run_outcome {
     uint32_t findings_lost;     /* further ones, for which there was no room */
     uint64_t violated;          /* bit set of the violated oracles, by tc_oracle_at */
     struct tc_nodeset traitors; /* those that the attack named, and the Byzantine set */
-    uint64_t effective, choices, decided;
+    uint64_t effective, decided;
     uint64_t interval_ns;  /* mean time between two decisions; 0: there were fewer */
     uint64_t pace_ns;      /* the longest such time but the first; 0: there were fewer than three decisions */
     bool is_slow_to_start; /* an attack on the first slot could take its start for a halt */

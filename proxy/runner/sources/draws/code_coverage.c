@@ -38,7 +38,7 @@ struct reading {
     char problem[256]; /* why it was not measured */
     char dir[PATH_MAX + 8];
     struct tc_buf texts[2]; /* outputs of tools, into which the blocks point */
-    struct tc_code code;
+    struct tc_buf code;     /* the blocks */
 };
 
 static struct collection *find_collection(const char *dir)
@@ -267,7 +267,7 @@ static bool read_program(struct reading *r)
         return false;
     if (r->code.failed)
         return set_problem(r, "there is no memory for its lines");
-    return r->code.count > 0 || set_problem(r, "it has no line numbers: build it with -g");
+    return r->code.len > 0 || set_problem(r, "it has no line numbers: build it with -g");
 }
 
 /* ---- the result ---- */
@@ -287,7 +287,7 @@ static json_t *measure_program(const struct tc_counters *counters, int number, s
         tc_code_list_unreached(&r.code, program, lists);
         tc_files_discard(r.dir);
     }
-    free(r.code.blocks);
+    tc_buf_free(&r.code);
     tc_buf_free(&r.texts[0]);
     tc_buf_free(&r.texts[1]);
     return program;

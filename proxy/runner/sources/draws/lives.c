@@ -83,12 +83,10 @@ static void read_turn(struct life *life, uint32_t turn, json_t *outcome)
     const struct tc_run_outcome *whole = life->whole;
     struct tc_error refusal = {0};
     const struct tc_outcome_mark end = {.effective = whole->effective,
-                                        .choices = whole->choices,
                                         .decided = whole->decided,
                                         .real_ns = life->took_ns,
                                         .schedule_len = whole->schedule_len,
-                                        .state_count = whole->coverage.reach.state_count,
-                                        .has_traitor = true};
+                                        .state_count = whole->coverage.reach.state_count};
     life->is_last = turn == whole->mark_count;
     life->from = life->to;
     if (!life->is_last || whole->is_finished)
@@ -228,14 +226,12 @@ static void add_run(const struct life *life, json_t *outcome)
                                     .is_expected = has_verdict && whole->status == TC_EXPECTED,
                                     .has_missed = has_verdict && whole->has_missed,
                                     .effective = to->effective - from->effective,
-                                    .choices = to->choices - from->choices,
                                     .decided = to->decided - from->decided,
                                     .busy_ns = to->real_ns > from->real_ns ? to->real_ns - from->real_ns : 0};
-    const bool is_honest = sum.effective > 0 && (!to->has_traitor || tc_nodeset_empty(&whole->traitors));
     /* Most variations of a schedule that caused an error or a finding would only cause the same again. */
     const bool is_barren = (life->is_last && life->error.code) || has_provoked(life);
     tc_sums_add_run(outcome, tc_draws_get_strategy(life->job->spec, life->run), &sum);
-    tc_sums_add_new(outcome, json_pack("{s:i, s:i}", "lives", life->run == life->first, "honest_runs", is_honest));
+    tc_sums_add_new(outcome, json_pack("{s:i}", "lives", life->run == life->first));
     add_doubt(life, outcome);
     add_reached(life, is_barren ? NULL : json_object_get(life->handed, "effective"), outcome);
     if (!has_verdict)

@@ -142,8 +142,8 @@ static void add_findings(const struct tc_hunt *hunt, json_t *result)
 
 static json_t *make_sum(void)
 {
-    return json_pack("{s:i, s:i, s:i, s:i, s:i, s:i, s:i, s:i}", "runs", 0, "violated", 0, "inconclusive", 0,
-                     "expected", 0, "bitten", 0, "choices", 0, "decided", 0, "busy_ns", 0);
+    return json_pack("{s:i, s:i, s:i, s:i, s:i, s:i, s:i}", "runs", 0, "violated", 0, "inconclusive", 0, "expected", 0,
+                     "bitten", 0, "decided", 0, "busy_ns", 0);
 }
 
 uint64_t tc_hunt_count_runs(const json_t *tally)
@@ -195,21 +195,13 @@ static json_t *list_slowest(const struct tc_hunt *hunt)
     return slowest;
 }
 
-/* What was not counted is null. */
-static json_t *make_count(uint64_t count, bool is_counted)
-{
-    return is_counted ? tc_json_count(count) : json_null();
-}
-
 static void add_reach(const struct tc_hunt *hunt, json_t *result)
 {
-    const uint64_t lives = (uint64_t)tc_json_integer(hunt->tally, "lives"), states = tc_corpus_states(hunt->corpus);
-    const uint64_t pairs_of = (uint64_t)tc_json_integer(hunt->facts, "pairs_of");
     tc_json_set(result, "slowest", list_slowest(hunt));
-    tc_json_set(result, "lives", make_count(lives, lives > 0));
-    tc_json_set(result, "pairs", make_count(json_array_size(get(hunt->facts, "had")), pairs_of > 0));
-    tc_json_set(result, "pairs_of", make_count(pairs_of, pairs_of > 0));
-    tc_json_set(result, "states", make_count(states, states > 0));
+    tc_json_set(result, "lives", json_integer(tc_json_integer(hunt->tally, "lives")));
+    tc_json_set(result, "pairs", tc_json_count(json_array_size(get(hunt->facts, "had"))));
+    tc_json_set(result, "pairs_of", json_integer(tc_json_integer(hunt->facts, "pairs_of")));
+    tc_json_set(result, "states", tc_json_count(tc_corpus_states(hunt->corpus)));
     tc_json_set(result, "corpus_size", tc_json_count(tc_corpus_size(hunt->corpus)));
     tc_json_set(result, "types", list_named(hunt, "types"));
     tc_json_set(result, "rules", list_named(hunt, "rules"));

@@ -7,7 +7,6 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -72,10 +71,8 @@ void tc_schedule_write(const char *name, const json_t *head, const json_t *fault
 
 /* ---- reading ---- */
 
-#define STEPS_MAX 1000000 /* for one file */
-/* Keys of Lua's registry. */
-#define ENCODER   "schedule.encoder"
-#define NIL_VALUE "schedule.nil"
+#define STEPS_MAX 1000000         /* for one file */
+#define LIBRARY   "schedule.text" /* the key of lua/hunt/text.lua in Lua's registry */
 
 struct tc_schedule_reader {
     struct tc_sandbox box;
@@ -86,8 +83,6 @@ struct tc_schedule_reader {
 static void define_nil(lua_State *L)
 {
     lua_newuserdatauv(L, 0, 0);
-    lua_pushvalue(L, -1);
-    lua_setfield(L, LUA_REGISTRYINDEX, NIL_VALUE);
     lua_setfield(L, TC_AT_ENV, "NIL");
 }
 
@@ -101,7 +96,7 @@ int tc_schedule_reader_open(const char *lua_dir, struct tc_schedule_reader **out
     if (status == 0)
         status = tc_sandbox_run_library(&reader->box, "hunt/text.lua", err);
     if (status == 0)
-        lua_setfield(reader->box.L, LUA_REGISTRYINDEX, ENCODER);
+        lua_setfield(reader->box.L, LUA_REGISTRYINDEX, LIBRARY);
     return status;
 }
 
@@ -112,52 +107,17 @@ void tc_schedule_reader_free(struct tc_schedule_reader *reader)
     free(reader);
 }
 
-/* The second call of `schedule "name" { … }` returns the faults without the other entries. */
-static int select_faults(lua_State *L)
-{
-    luaL_checktype(L, 1, LUA_TTABLE);
-    const lua_Integer count = (lua_Integer)lua_rawlen(L, 1);
-    tc_sandbox_charge(L, (uint64_t)count);
-    lua_newtable(L);
-    for (lua_Integer i = 1; i <= count; i++) {
-        lua_rawgeti(L, 1, i);
-        lua_rawseti(L, -2, i);
-    }
-    return 1;
-}
-
-static int skip_name(lua_State *L)
-{
-    lua_pushcfunction(L, select_faults);
-    return 1;
-}
-
-/* Each file gets its own environment, so that it cannot change how the next one is read. */
-static void push_environment(lua_State *L)
-{
-    lua_newtable(L);
-    tc_lua_set_function(L, "schedule", skip_name);
-    lua_pushcfunction(L, skip_name); /* the file of a known finding begins with finding { … } */
-    lua_setfield(L, -2, "finding");
-    lua_getfield(L, LUA_REGISTRYINDEX, NIL_VALUE);
-    lua_setfield(L, -2, "NIL");
-    lua_newtable(L);
-    tc_lua_set_integer(L, "mininteger", LUA_MININTEGER);
-    tc_lua_set_integer(L, "maxinteger", LUA_MAXINTEGER);
-    lua_pushnumber(L, HUGE_VAL);
-    lua_setfield(L, -2, "huge");
-    lua_setfield(L, -2, "math");
-}
-
+/* Each file gets its own globals, so that it cannot change how the next one is read. */
 static int evaluate_file(lua_State *L)
 {
     struct tc_schedule_reader *reader = lua_touserdata(L, 1);
-    lua_getfield(L, LUA_REGISTRYINDEX, ENCODER);
+    lua_getfield(L, LUA_REGISTRYINDEX, LIBRARY);
     lua_getfield(L, -1, "encode");
     lua_newtable(L);
     if (luaL_loadbufferx(L, (const char *)reader->text.data, reader->text.len, "=line", "t") != LUA_OK)
         return lua_error(L);
-    push_environment(L);
+    lua_getfield(L, -4, "make_globals");
+    lua_call(L, 0, 1);
     lua_setupvalue(L, -2, 1);
     lua_call(L, 0, 1);
     if (!lua_istable(L, -1))

@@ -43,11 +43,10 @@ void tc_sums_add_new(json_t *tally, json_t *part)
 void tc_sums_add_run(json_t *tally, const char *strategy, const struct tc_sums_run *sum)
 {
     const bool is_inconclusive = (sum->effective == 0 || sum->has_missed) && !sum->is_violated;
-    tc_sums_add_new(tally, json_pack("{s:{s:{s:i, s:i, s:i, s:i, s:o, s:o, s:o, s:o}}}", "sums", strategy, "runs", 1,
+    tc_sums_add_new(tally, json_pack("{s:{s:{s:i, s:i, s:i, s:i, s:o, s:o, s:o}}}", "sums", strategy, "runs", 1,
                                      "violated", sum->is_violated, "inconclusive", is_inconclusive, "expected",
-                                     sum->is_expected, "bitten", tc_json_count(sum->effective), "choices",
-                                     tc_json_count(sum->choices), "decided", tc_json_count(sum->decided), "busy_ns",
-                                     tc_json_count(sum->busy_ns)));
+                                     sum->is_expected, "bitten", tc_json_count(sum->effective), "decided",
+                                     tc_json_count(sum->decided), "busy_ns", tc_json_count(sum->busy_ns)));
 }
 
 static json_t *make_occurrence(uint64_t run, json_t *first)

@@ -20,7 +20,7 @@
 struct tc_sums_run {
     bool is_violated, is_expected; /* expected: a breach with more than f faulty, as theory allows */
     bool has_missed;               /* the premise of its attack is open */
-    uint64_t effective, choices, decided, busy_ns;
+    uint64_t effective, decided, busy_ns;
 };
 
 /* Adds `part`, which has ended so many seconds after the hunt began. It shares the values of `first`. */

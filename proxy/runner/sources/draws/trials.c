@@ -213,8 +213,6 @@ static void add_run(const struct tc_job *job, uint64_t run, const struct tc_tria
                               .decided = result->decided,
                               .busy_ns = busy_ns};
     const struct tc_claim *doubt = tc_outcome_find_doubt(&result->summary, &sum.has_missed);
-    for (int verb = 0; verb < TC_VERB_COUNT; verb++)
-        sum.choices += result->engine_stats.asked[verb];
     tc_sums_add_run(tally, tc_draws_get_strategy(job->spec, run), &sum);
     if (doubt)
         tc_sums_add_occurrence(tally, "doubts", "failure", run, tc_draws_name_run(job->spec, run, doubt->text));

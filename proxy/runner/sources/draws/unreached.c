@@ -11,19 +11,10 @@ struct entry {
     unsigned long missed, total;
 };
 
-void tc_code_add(struct tc_code *code, struct tc_code_block block)
+void tc_code_add(struct tc_buf *code, struct tc_code_block block)
 {
-    if (block.line == 0 || code->failed)
-        return;
-    if (code->count == code->_capacity) {
-        struct tc_code_block *larger = reallocarray(code->blocks, 2 * code->count + 64, sizeof block);
-        code->failed = !larger;
-        if (!larger)
-            return;
-        code->blocks = larger;
-        code->_capacity = 2 * code->count + 64;
-    }
-    code->blocks[code->count++] = block;
+    if (block.line > 0)
+        tc_buf_bytes(code, (const char *)&block, sizeof block);
 }
 
 static size_t measure_folder(const char *file)
@@ -69,23 +60,22 @@ static int compare_entries(const void *left, const void *right)
     return a->missed != b->missed ? compare_numbers(b->missed, a->missed) : compare_places(a->first, b->first);
 }
 
-/* Leaves each place once, with the name of its function, and no block of size 0. */
-static void merge_blocks(struct tc_code *code)
+/* Leaves each place once, with the name of its function, and no block of size 0. Returns all that are left. */
+static struct entry merge_blocks(struct tc_code_block *blocks, size_t count)
 {
-    struct tc_code_block before = {.file = ""};
-    size_t count = 0;
-    qsort(code->blocks, code->count, sizeof before, compare_places);
-    for (size_t i = 0; i < code->count; i++) {
-        struct tc_code_block block = code->blocks[i];
+    struct tc_code_block before = {.file = ""}, *end = blocks;
+    qsort(blocks, count, sizeof before, compare_places);
+    for (size_t i = 0; i < count; i++) {
+        struct tc_code_block block = blocks[i];
         if (!block.function)
             block.function = before.function && compare_files(&block, &before) == 0 ? before.function : "(no function)";
-        if (count > 0 && compare_places(&block, &code->blocks[count - 1]) == 0)
-            code->blocks[count - 1].is_reached |= block.is_reached;
+        if (end > blocks && compare_places(&block, end - 1) == 0)
+            end[-1].is_reached |= block.is_reached;
         else if (block.size > 0)
-            code->blocks[count++] = block;
+            *end++ = block;
         before = block;
     }
-    code->count = count;
+    return (struct entry){.first = blocks, .end = end};
 }
 
 /* Splits `whole` wherever two neighbours differ. Returns the number of parts, which are sorted by what they miss. */
@@ -157,12 +147,12 @@ static void add_folder(const struct entry *folder, const char *unit, struct entr
     tc_buf_add(out, "\n");
 }
 
-void tc_code_list_unreached(struct tc_code *code, json_t *program, struct tc_buf *out)
+void tc_code_list_unreached(struct tc_buf *code, json_t *program, struct tc_buf *out)
 {
     struct tc_buf folders = {0};
     uint64_t total = 0, reached = 0;
-    merge_blocks(code);
-    const struct entry all = {.first = code->blocks, .end = code->blocks + code->count};
+    const size_t block_count = code->len / sizeof(struct tc_code_block);
+    const struct entry all = merge_blocks((void *)code->data, block_count);
     for (const struct tc_code_block *block = all.first; block < all.end; block++) {
         total += block->size;
         reached += block->is_reached ? block->size : 0;
@@ -171,15 +161,15 @@ void tc_code_list_unreached(struct tc_code *code, json_t *program, struct tc_buf
     tc_json_set(program, "total", tc_json_count(total));
     tc_hunt_add_reached(program, out);
     tc_buf_add(out, "\nEach function has the numbers of its lines that no run reached.\n");
-    struct entry *entries = calloc(2 * code->count + 1, sizeof *entries);
+    struct entry *entries = calloc(2 * block_count + 1, sizeof *entries);
     out->failed |= !entries;
     if (!entries)
         return;
     for (size_t i = 0, count = split_entry(all, compare_files, entries); i < count; i++)
         if (entries[i].missed > 0 && entries[i].missed < entries[i].total)
-            add_file(&entries[i], tc_json_string(program, "unit"), entries + code->count, out);
+            add_file(&entries[i], tc_json_string(program, "unit"), entries + block_count, out);
     for (size_t i = 0, count = split_entry(all, compare_folders, entries); i < count; i++)
-        add_folder(&entries[i], tc_json_string(program, "unit"), entries + code->count, &folders);
+        add_folder(&entries[i], tc_json_string(program, "unit"), entries + block_count, &folders);
     if (folders.len > 0)
         tc_buf_format(out, "\nFiles that no run entered:\n%s", folders.data);
     tc_buf_add(out, "\n");

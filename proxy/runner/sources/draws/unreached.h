@@ -13,18 +13,12 @@ struct tc_code_block {
     bool is_reached;
 };
 
-/* Initialise with {0}. The caller frees `blocks`. */
-struct tc_code {
-    struct tc_code_block *blocks;
-    size_t count, _capacity;
-    bool failed; /* a block was dropped for lack of memory */
-};
-
-/* Adds a block, unless its line is 0. Blocks at the same line and column count as one, which is reached if any is. */
-void tc_code_add(struct tc_code *code, struct tc_code_block block);
+/* Appends a block to the array in `code`, unless its line is 0. Blocks at the same line and column count as one, which
+ * is reached if any is. */
+void tc_code_add(struct tc_buf *code, struct tc_code_block block);
 
 /* Sets `reached` and `total` of a member of `programs`, and adds its list to `out`, which fails without memory. The
  * blocks are sorted and merged. There must be one at least. */
-void tc_code_list_unreached(struct tc_code *code, json_t *program, struct tc_buf *out);
+void tc_code_list_unreached(struct tc_buf *code, json_t *program, struct tc_buf *out);
 
 #endif
