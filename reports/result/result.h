@@ -8,7 +8,7 @@
  *   missing         why some tests were not made, as a clause
  *   untested        the kinds of bug that were out of reach: `name`, `bugs`, `file`, `part` and `line`
  *
- * The heads of gate.c and violations.h, and questions.h and points.h, say what is read beyond that. */
+ * The heads of gate.c and violations.h, and probe.h and points.h, say what is read beyond that. */
 #ifndef TC_RESULT_H
 #define TC_RESULT_H
 

@@ -4,7 +4,7 @@
 #include "proxy/runner/sources/probe/probe.h"
 #include "reports/document/write.h"
 #include "reports/out.h"
-#include "reports/result/probe_verdict.h"
+#include "reports/result/probe.h"
 #include "reports/result/result.h"
 #include "reports/result_read.h"
 

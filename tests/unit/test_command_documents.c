@@ -1,7 +1,7 @@
 /* The documents of hunts, probes and sweeps follow the fields of a result, whatever its sentences say. */
 #include "proxy/runner/sources/sweep/verdict.h"
 #include "reports/document/write.h"
-#include "reports/result/probe_verdict.h"
+#include "reports/result/probe.h"
 #include "reports/result/result.h"
 
 #include <setjmp.h>

@@ -24,10 +24,11 @@ static json_t *make_cell(const char *field, const char *variant, const char *ans
 static void follow(const struct course *course)
 {
     json_t *base = json_pack("[o]", make_cell("-", "count", "2"));
-    json_auto_t *outcome = json_object(), *given = json_pack("{s:O}", "base", base);
+    json_auto_t *outcome = json_object(),
+                *given = json_pack("{s:s, s:s, s:O}", "scene", "steady", "type", "vote", "base", base);
     if (course->before)
         json_array_append_new(base, make_cell("view", "+1", course->before));
-    struct tc_map_type type = tc_map_open_type(NULL, json_array_get(base, 0), given);
+    struct tc_map_type type = tc_map_open_type(NULL, given);
     for (; type.stage < TC_MAP_STAGES; type.stage++) {
         const char *answer = course->answers[type.stage];
         json_object_set_new(type.reports, TC_MAP_COUNT_KEY, json_pack("{s:s}", "answer", "2"));
@@ -66,16 +67,17 @@ static void a_change_needs_every_run(void **state)
 
 static void a_finding_that_f_traitors_can_cause_stands_for_its_kind(void **state)
 {
-    json_t *findings = json_array();
-    for (int i = 0; i < 3; i++) {
-        json_t *cell = json_pack("{s:s, s:s, s:b}", "type", "new view", "finding", "crash", "tolerated", i == 1);
-        assert_int_equal(tc_map_add_finding(findings, cell), i == 0);
-        json_decref(cell);
-    }
+    json_auto_t *given = json_pack("{s:s, s:s}", "scene", "steady", "type", "new view"), *outcome = json_object();
+    struct tc_map_type type = tc_map_open_type(NULL, given);
+    for (int i = 0; i < 3; i++)
+        json_object_set_new(type.reports, (char[]){'v', '\t', (char)('a' + i), 0},
+                            json_pack("{s:s, s:b}", "finding", "crash", "tolerated", i == 1));
+    tc_map_close_type(&type, outcome);
+    const json_t *findings = json_object_get(outcome, "found");
+    assert_int_equal(json_array_size(findings), 1);
     assert_string_equal(tc_json_string(json_array_get(findings, 0), "name"), "new-view-crash");
     assert_true(tc_json_true(json_array_get(findings, 0), "tolerated"));
     assert_int_equal(tc_json_integer(json_array_get(findings, 0), "count"), 3);
-    json_decref(findings);
 }
 
 int main(void)

@@ -6,7 +6,7 @@
 #include "reports/document/write.h"
 #include "reports/findings/known.h"
 #include "reports/out.h"
-#include "reports/result/probe_verdict.h"
+#include "reports/result/probe.h"
 #include "reports/result/result.h"
 
 #include <setjmp.h>
@@ -59,7 +59,7 @@ static const char *join(const json_t *list, const char *key)
 
 /* ---- one run ---- */
 
-/* Returns the outcome, which is valid until the next call. */
+/* Returns the outcome without the explanation of a failed answer. It is valid until the next call. */
 static const json_t *read_run(const char *observations, const char *result, int exit_code)
 {
     static json_t *outcome;
@@ -70,6 +70,9 @@ static const json_t *read_run(const char *observations, const char *result, int 
     json_decref(outcome);
     outcome = tc_probe_read_answers(dir, &run);
     json_decref(run.result);
+    json_t *violations = json_object_get(outcome, "violations");
+    if (tc_json_has(tc_probe_get_last(outcome, "violations"), "role"))
+        json_array_remove(violations, json_array_size(violations) - 1);
     return outcome;
 }
 
@@ -363,7 +366,7 @@ static void test_a_question_waits_for_the_one_that_it_depends_on(void **state)
         assert_string_equal(get_member(result, 24, "detail"), "a was accepted");
         assert_string_equal(get_member(result, 24, "answer"), "inconclusive"); /* it is required */
         assert_true(tc_json_true(json_array_get(json_object_get(result, "questions"), 25), "waived"));
-        assert_int_equal(tc_probe_count(result, TC_ANSWER_REFUSED), 22);
+        assert_int_equal(tc_probe_count(result, TC_ROW_PASSED), 22);
         assert_int_equal(tc_json_integer(result, "runs"), 3);
         json_decref(result);
     }

@@ -1,6 +1,6 @@
 /* The identities of a probe's findings, its verdict without them, and what the map does with a finding. */
 #include "proxy/runner/sources/probe/map.h"
-#include "reports/result/probe_verdict.h"
+#include "reports/result/probe.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -44,7 +44,7 @@ static void test_each_cause_is_listed_once(void **state)
          "new crash x;new crash y;", 0},
         {QUESTIONS(QUESTION("a", "'answer':'stuck'") ",{'answer':'inconclusive'}"), "new halt probe/votes a stuck;", 3},
         {QUESTIONS(QUESTION("a", CRASHED("x")) ",{'answer':'inconclusive','crashed':true}"), "new crash x;", 3},
-        {"{'error':'interrupted','exit':130,'findings':[{'oracle':'agreement','cause':'fork'}]}",
+        {"{'error':'interrupted','ended':130,'findings':[{'oracle':'agreement','cause':'fork'}]}",
          "new fork agreement/fork;", 130},
         {"{'error':'budget','ended':3,'exit':1,'findings':[{'oracle':'agreement','id':'x'}]}", "new fork x;", 3},
         {"{'error':'unknown','exit':1,'findings':[{'oracle':'agreement','id':'x'}]}", "new fork x;", 70},

@@ -2,8 +2,7 @@
  * golden/reactions.json. */
 #define _GNU_SOURCE
 #include "reports/document/write.h"
-#include "reports/result/probe_verdict.h"
-#include "reports/result/reactions.h"
+#include "reports/result/probe.h"
 #include "reports/result_read.h"
 #include "result_fixture.h"
 #include "tests/lib/wording.h"
@@ -35,7 +34,7 @@ static json_t *patch(json_t *object, const char *members)
 static json_t *make_result(const char *cell, const char *map, const char *finding)
 {
     json_t *result = json_load_file(TC_SOURCE_DIR "/tests/golden/reactions.json", 0, NULL);
-    patch(json_array_get(tc_reactions_cells(result), 0), cell);
+    patch(json_array_get(tc_probe_get_map(result, "cells"), 0), cell);
     json_t *reactions = patch(json_object_get(result, "reactions"), map);
     if (finding)
         json_array_append_new(json_object_get(reactions, "findings"), patch(json_object(), finding));
@@ -59,13 +58,13 @@ static void test_verdicts_agree_in_summary_and_junit(void **state)
     } rows[] = {
         {"", "", NULL, 1, OUTCOME "FAIL"},
         {"", "", CRASH, 1, OUTCOME "  also failed    crash  node2 crashes on a commit without a view"},
-        {"'before':'blocks'", "", NULL, 1, OUTCOME},
+        {"'before':'blocks'", "", NULL, 1, "It refused that"},
         {"'tolerated':false", "", NULL, 1, "takes more traitors"},
         {"", "'file':null,'against':'old'", NULL, 1, "with old, in the scene"},
-        {"", "'written':true", NULL, 0, "updated, with 1 changed cell"},
+        {"", "'written':true", NULL, 0, "the map was updated"},
         {"", "'written':true", CRASH, 1, "Failed: node2 crashes"},
         {SAME, "", NULL, 0, "react as turncoat/reactions.tsv says"},
-        {SAME, "", CRASH ",'known':true", 1, "a single traitor can forge"},
+        {SAME, "", CRASH ",'known':true", 1, "takes no more traitors"},
         {SAME, "", CRASH ",'waived':true", 0, "waived: commit-crash"},
         {SAME, "", CRASH ",'tolerated':false", 0, "must tolerate: commit-crash"},
         {"'status':'new'", "", NULL, 0, "adds:\n                 round_change.certificate.votes[].signature"},
@@ -106,17 +105,16 @@ static void test_headlines(void **state)
         OF_TYPE "'variant':'genuine','answer':'nothing','before':'does decide'",
         OF_TYPE "'variant':'silence','answer':'nothing','before':'does view_change'",
         OF_TYPE "'variant':'restart','answer':'does prepare','before':'nothing'",
-        OF_TYPE "'variant':'silence','name':'x','kind':'crash'",
-        OF_TYPE "'variant':'restart','name':'x','kind':'restart'",
-        "'name':'x','kind':'forbidden'",
-        "'name':'x','kind':'unchecked','text':'a commit without a view'",
+        OF_TYPE "'variant':'silence','status':'same','name':'x','kind':'crash'",
+        OF_TYPE "'variant':'restart','status':'same','name':'x','kind':'restart'",
+        "'status':'same','name':'x','kind':'forbidden'",
+        "'status':'same','name':'x','kind':'unchecked','text':'a commit without a view'",
     };
     for (size_t i = 0; i < sizeof cells / sizeof *cells; i++) {
         json_t *result = make_result(cells[i], "", NULL);
-        struct tc_buf text = {0};
-        tc_probe_add_headline(result, json_array_get(tc_reactions_cells(result), 0), &text);
-        assert_wording(tc_buf_get(&text));
-        tc_buf_free(&text);
+        TC_AUTO(tc_summary) summary = {0};
+        tc_item_explain(result, json_array_get(tc_probe_get_map(result, "cells"), 0), &summary);
+        assert_wording(tc_buf_get(&summary.headline));
         json_decref(result);
     }
 }
@@ -124,7 +122,7 @@ static void test_headlines(void **state)
 static void test_a_large_map_is_drawn_escaped_and_hides_no_finding(void **state)
 {
     json_t *result = make_result("'field':'<u>.x'", "", CRASH ",'attack':'runs/1/attack.lua'");
-    json_t *cells = json_object_get(tc_reactions_of(result), "cells");
+    json_t *cells = tc_probe_get_map(result, "cells");
     struct tc_buf text = {0};
     for (int i = 0; i < 300; i++) {
         json_t *cell = json_deep_copy(json_array_get(cells, 0));
@@ -132,8 +130,8 @@ static void test_a_large_map_is_drawn_escaped_and_hides_no_finding(void **state)
         json_array_append_new(cells, cell);
     }
     tc_result_add_file(result, "", TC_PAGE, &text);
-    assert_has(&text, "<th>&lt;u&gt;299</th>");
-    assert_has(&text, "class=\"mark changed\" title=\"wrong: refused → accepted\"");
+    assert_has(&text, ">&lt;u&gt;299</td>");
+    assert_has(&text, ">refused → accepted<");
     assert_has(&text, "href=\"./runs/1/attack.lua\"");
     tc_result_add_file(result, "out", TC_JUNIT, &text);
     assert_has(&text, "name=\"reactions/commit-crash\"");

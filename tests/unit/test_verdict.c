@@ -3,7 +3,7 @@
 #include "proxy/base/fault_kinds.h"
 #include "proxy/base/random.h"
 #include "proxy/runner/verdict.h"
-#include "reports/result/probe_verdict.h"
+#include "reports/result/probe.h"
 #include "result_fixture.h"
 
 #include <setjmp.h>
@@ -90,16 +90,17 @@ static void any_other_verdict_of_a_run_fails_a_gate(void **state)
 
 static void any_other_answer_fails_a_probe(void **state)
 {
+    static const char *const others[] = {"not asked", "inconclusive", "error", "stuck", "accepted", "unknown", NULL};
     for (int i = 0; i < RESULTS; i++) {
         json_t *questions = json_array(), *probe = json_pack("{so}", "questions", questions);
         for (uint32_t k = 0, count = 1 + draw(PARTS_MAX); k < count; k++)
             json_array_append_new(questions, json_pack("{ss}", "answer", k == 0 || draw(2) ? "refused" : "skipped"));
         assert_int_equal(tc_probe_judge(probe, 0), 0);
         for (size_t k = 0; k < json_array_size(questions); k++)
-            for (enum tc_answer other = TC_ANSWER_NOT_ASKED; other < TC_ANSWERS; other++) {
+            for (const char *const *other = others; *other; other++) {
                 json_t *changed = json_deep_copy(probe);
                 json_t *question = json_array_get(json_object_get(changed, "questions"), k);
-                json_object_set_new(question, "answer", json_string(tc_answer_name(other)));
+                json_object_set_new(question, "answer", json_string(*other));
                 assert_int_not_equal(tc_probe_judge(changed, 0), 0);
                 json_decref(changed);
             }

@@ -89,21 +89,6 @@ static int choose_file(const struct tc_arguments *a, bool has_part, struct parts
     return 0;
 }
 
-static json_t *write_update_command(const struct tc_arguments *a, const char *file)
-{
-    static const enum tc_option_id kept[] = {TC_OPTION_CLUSTER, TC_OPTION_PROTOCOL, TC_OPTION_BUG,  TC_OPTION_REPLICAS,
-                                             TC_OPTION_CLIENTS, TC_OPTION_PROGRAM,  TC_OPTION_WAIVE};
-    char line[TC_SHELL_LINE_MAX] = "turncoat probe", usual[TC_PATH_MAX];
-    for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
-        if (*tc_arguments_text(a, kept[i], ""))
-            tc_shell_option(line, sizeof line, tc_options[kept[i]].name, a->values[kept[i]]);
-    name_default_file(a, usual);
-    if (strcmp(usual, file) != 0)
-        tc_shell_option(line, sizeof line, "baseline", file);
-    tc_shell_option(line, sizeof line, "update", NULL);
-    return tc_json_text(line);
-}
-
 /* Sets `map` of the spec, and `reactions` of the result. */
 static void describe_map(const struct tc_arguments *a, struct parts *p, json_t *base, json_t *part)
 {
@@ -121,8 +106,7 @@ static void describe_map(const struct tc_arguments *a, struct parts *p, json_t *
     tc_json_set_text(reactions, "against", against);
     tc_json_set_text(reactions, "file", p->file);
     tc_json_set_text(reactions, "part", part ? a->values[TC_OPTION_ASK] : NULL);
-    if (p->file[0])
-        tc_json_set(reactions, "update", write_update_command(a, p->file));
+
     tc_json_set(p->result, "reactions", reactions);
 }
 
@@ -220,6 +204,16 @@ static void add_shared_option(json_t *words, char line[static TC_SHELL_LINE_MAX]
     tc_shell_option(line, TC_SHELL_LINE_MAX, option + strlen("--"), value);
 }
 
+static void set_update_command(const struct tc_arguments *a, const struct parts *p, const char *options)
+{
+    char line[TC_SHELL_LINE_MAX], usual[TC_PATH_MAX];
+    snprintf(line, sizeof line, "turncoat probe%s%s", *options ? " " : "", options);
+    name_default_file(a, usual);
+    if (strcmp(usual, p->file) != 0)
+        tc_shell_option(line, sizeof line, "baseline", p->file);
+    tc_json_set(json_object_get(p->result, "reactions"), "update", json_sprintf("%s --update", line));
+}
+
 /* Runs do not get --known, because they must be the same with and without it. */
 static void write_words(const struct tc_arguments *a, struct parts *p)
 {
@@ -246,6 +240,8 @@ static void write_words(const struct tc_arguments *a, struct parts *p)
         if (tc_arguments_has(a, *id))
             tc_command_repeat_option(a, *id, p->world, line, sizeof line);
     }
+    if (p->file[0])
+        set_update_command(a, p, line);
     if (tc_arguments_has(a, TC_OPTION_ENVIRONMENT)) /* a question's command names the copy in its own run */
         tc_argv_add(words, "--environment", a->values[TC_OPTION_ENVIRONMENT]);
     add_shared_option(words, line, "--world", p->world->name);
@@ -358,16 +354,13 @@ json_t *tc_command_describe_probe(const struct tc_arguments *a, struct tc_error 
 static int list_questions(const struct tc_arguments *a, struct tc_error *err)
 {
     const int status = load_tests(a, &parts, err);
-    const json_t *questions = status == 0 ? json_object_get(parts.spec, "questions") : NULL, *item;
-    size_t i, width = 0;
-    json_array_foreach(questions, i, item)
-    {
+    const json_t *questions = status == 0 ? json_object_get(parts.spec, "questions") : NULL;
+    size_t width = 0;
+    TC_JSON_EACH (item, questions)
         if (strlen(tc_json_string(item, "name")) > width)
             width = strlen(tc_json_string(item, "name"));
-    }
-    json_array_foreach(questions, i, item)
-    {
-        if (i == 0 || !tc_json_is(json_array_get(questions, i - 1), "probe", tc_json_string(item, "probe")))
+    TC_JSON_EACH (item, questions) {
+        if (item_at == 0 || !tc_json_is(json_array_get(questions, item_at - 1), "probe", tc_json_string(item, "probe")))
             printf("%s\n", tc_json_string(item, "probe"));
         printf("  %-*s  %s\n", (int)width, tc_json_string(item, "name"), tc_json_string(item, "text"));
     }

@@ -1,10 +1,7 @@
 /* Reduces the result of a probe or a hunt to an outcome, so that a suite can judge it like a run. */
 #include "outcome.h"
 
-#include "reports/result/probe_verdict.h"
-#include "reports/result/questions.h"
-#include "reports/result/reactions.h"
-#include "reports/result/result.h"
+#include "reports/result/probe.h"
 #include "reports/result/violations.h"
 
 /* ---- probes ---- */
@@ -12,7 +9,7 @@
 /* Whether the question is open for want of a line that the result names. A line that is wrong is no such gap. */
 static bool is_in_gap(const json_t *result, const json_t *question)
 {
-    return (tc_answer_of(question) == TC_ANSWER_INCONCLUSIVE || tc_answer_of(question) == TC_ANSWER_NOT_ASKED) &&
+    return (tc_json_is(question, "answer", "inconclusive") || tc_json_is(question, "answer", "not asked")) &&
            tc_json_find(json_object_get(result, "untested"), "name", tc_json_string(question, "gap"));
 }
 
@@ -21,13 +18,13 @@ static bool is_in_gap(const json_t *result, const json_t *question)
 static void omit_questions(json_t *result, json_t *outcome)
 {
     json_t *questions = json_object_get(result, "questions");
-    const bool has_run_whole = !tc_probe_has_findings(result) && !*tc_json_string(result, "error") &&
-                               !tc_json_has(result, "missing") && tc_json_integer(result, "exit") == 3;
+    const bool has_run_whole =
+        !*tc_json_string(result, "error") && !tc_json_has(result, "missing") && tc_json_integer(result, "exit") == 3;
     tc_json_set(outcome, "omissions", json_object());
     for (size_t i = 0; i < json_array_size(questions);) {
         const json_t *question = json_array_get(questions, i);
         const char *detail = tc_json_string(question, "detail");
-        if (is_in_gap(result, question) || (has_run_whole && tc_answer_of(question) == TC_ANSWER_NOT_ASKED)) {
+        if (is_in_gap(result, question) || (has_run_whole && tc_json_is(question, "answer", "not asked"))) {
             tc_outcome_omit(outcome, tc_json_string(question, is_in_gap(result, question) ? "gap" : "name"), "%s",
                             *detail ? detail : "it was not asked");
             json_array_remove(questions, i);
@@ -46,17 +43,16 @@ static void read_questions(const json_t *result, const char *dir, json_t *outcom
     int code = tc_result_exit_code(result);
     omit_questions(rest, outcome);
     const bool has_omissions = json_object_size(json_object_get(outcome, "omissions")) > 0;
-    const size_t open = tc_probe_count(rest, TC_ANSWER_INCONCLUSIVE) + tc_probe_count(rest, TC_ANSWER_NOT_ASKED) +
-                        tc_reactions_count(rest, TC_SUMMARY_INCONCLUSIVE);
+    const size_t open = tc_probe_count(rest, TC_ROW_INCONCLUSIVE) + tc_probe_count(rest, TC_ROW_NOT_RUN);
     if (code == 3 && has_omissions && open == 0 && tc_probe_has_answers(result) && !*tc_json_string(result, "error"))
         code = 0;
     tc_outcome_set_status(outcome, code,
                           tc_json_string(result, *tc_json_string(result, "error") ? "error" : "sentence"));
     tc_json_set(outcome, "exit", json_integer(code));
     tc_json_set(outcome, "remarks", tc_result_list_remarks(rest ? rest : result, dir));
-    tc_buf_format(&skipped, "%zu of %zu questions", (size_t)tc_probe_count(result, TC_ANSWER_SKIPPED),
+    tc_buf_format(&skipped, "%zu of %zu questions", tc_probe_count(result, TC_ROW_UNTESTED),
                   json_array_size(json_object_get(result, "questions")));
-    if (tc_probe_count(result, TC_ANSWER_SKIPPED) > 0)
+    if (tc_probe_count(result, TC_ROW_UNTESTED) > 0)
         tc_outcome_remark(outcome, TC_REMARK_GAP, tc_buf_get(&skipped), "%s were skipped", tc_buf_get(&skipped));
     if (code == 0 || has_omissions)
         tc_outcome_remark(outcome, TC_REMARK_NOTE, NULL, "%s", tc_json_string(result, "sentence"));
@@ -67,17 +63,12 @@ static void read_questions(const json_t *result, const char *dir, json_t *outcom
 /* A change of the map leads more directly to the code than a question does. */
 static json_t *describe_failure(const json_t *result)
 {
-    const json_t *questions = json_object_get(result, "questions");
-    const json_t *first = tc_json_find(questions, "answer", tc_answer_name(TC_ANSWER_ACCEPTED));
-    json_auto_t *items = json_array();
+    json_auto_t *items = tc_probe_list(result, TC_ROW_VIOLATED);
+    const json_t *first = json_array_get(items, 0);
     json_t *breach = json_pack("{ss}", "finding", "probe");
-    if (!first)
-        first = tc_json_find(questions, "answer", tc_answer_name(TC_ANSWER_STUCK));
-    tc_reactions_list(result, TC_SUMMARY_FAILED, items);
-    if (json_array_size(items) > 0)
-        tc_reactions_describe(result, first = json_array_get(items, 0), breach);
-    tc_json_set_text(breach, "repeat",
-                     tc_json_string(first ? first : json_array_get(json_object_get(result, "findings"), 0), "repeat"));
+    if (tc_json_has(first, "scene"))
+        tc_item_describe(result, first, breach);
+    tc_json_set_text(breach, "repeat", tc_json_string(first, "repeat"));
     return breach;
 }
 

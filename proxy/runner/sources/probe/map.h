@@ -1,4 +1,4 @@
-/* The source of the map of a replica's reactions: learns it, or checks a build against it.
+/* The map of a replica's reactions: learns it, or checks a build against it.
  * reference/manual/reactions.md explains it, and lua/probes/lib/reactions.lua asks its cells in a run. The member `map`
  * of a probe's spec has:
  *
@@ -20,9 +20,15 @@
 #define TC_MAP_COUNT_KEY "-\tcount"
 #define TC_MAP_SCENES    7
 
-extern const struct tc_test_source tc_map_source;
 /* Rows of lua/experiment/states.lua. A type that one scene suffices for goes to the first that has it. */
 extern const char *const tc_map_scenes[TC_MAP_SCENES];
+
+/* ---- map.c ---- */
+
+/* Adds the batches of the next round that has any. */
+void tc_map_begin_round(struct tc_campaign *campaign);
+/* Completes `reactions` of the probe's result from the sum of all outcomes. */
+void tc_map_conclude(struct tc_campaign *campaign, json_t *sum, json_t *result);
 
 /* ---- map_cells.c: what the answers mean ---- */
 
@@ -44,9 +50,9 @@ struct tc_map_type {
     json_t *reports;   /* what the runs of this stage have answered */
 };
 
-/* `tests` has `scene` and `type`, and must outlast the type. `given` may have `base`, the array of its recorded cells,
- * and the `reports` of its first stage. */
-struct tc_map_type tc_map_open_type(const json_t *map, const json_t *tests, const json_t *given);
+/* `given` must outlast the type. It has `scene` and `type`, and may have `base`, the array of its recorded cells, and
+ * the `reports` of its first stage. */
+struct tc_map_type tc_map_open_type(const json_t *map, const json_t *given);
 /* The cell, which is made if it is missing. Borrowed; NULL if out of memory. */
 json_t *tc_map_cell(struct tc_map_type *type, const char *key);
 /* The job of the stage, for a plan of reactions.lua. NULL: it has nothing to ask. Released by the caller. */
@@ -62,28 +68,26 @@ bool tc_map_settle_part(struct tc_map_type *type, const json_t *part, bool is_ba
 /* Frees the type, and sets the arrays `cells` and `found` of the outcome. After an early end, a cell is the same if a
  * run has said so, and otherwise open. */
 void tc_map_close_type(struct tc_map_type *type, json_t *outcome);
-/* Adds a cell's finding, or a finding, to an array that has each cause once. Returns whether its cause is new. */
-bool tc_map_add_finding(json_t *findings, const json_t *item);
+/* One finding for each cause, with the `count` of all. Released by the caller. */
+json_t *tc_map_merge_findings(const json_t *findings);
 /* The cells of a result as a map is to hold them: one that was not asked keeps its answer. Released by the caller. */
 json_t *tc_map_list_kept(const json_t *cells);
 
-/* ---- map_run.c and harm.c: the batches. Their hints have `name`, which the names of their runs begin with ---- */
+/* ---- map_run.c and harm.c: the batches ---- */
 
-/* Makes the first stage of the `types` of the hints, each of which has `scene`, `type` and `base`. Without types it
- * surveys the scene. The tests have `scene`, `is_base` for the other program, and `earlier_runs`, after which the seeds
- * go on. The outcome has the `reports` by type, the scene's `text`, and the `types` that the runs have shown: true if
- * one scene suffices for the type. */
-tc_work_fn tc_map_ask_scene;
-/* Makes the further stages of the `type` of such tests, or asks its one cell. The hints have `base` and `reports`. The
- * outcome has `cells` and `found` in place of `reports`. */
-tc_work_fn tc_map_ask_type;
-/* Runs the attack of the finding in the hints. The outcome is `repeated` if that shows it, and then has `kept`, the
- * run, and `attack_command`. */
-tc_work_fn tc_map_repeat_finding;
-/* The tests of the batches that must judge the newly accepted variants among these cells. Released by the caller. Adds
- * the number of those variants to *count. */
-json_t *tc_map_plan_harm(const json_t *cells, int64_t *count);
-/* Runs these variants on with the oracles. The outcome has the probe's `findings`, and how many variants it `tried`. */
+/* Their tests have `scene`, `is_base` for the other program, and `earlier_runs`, after which the seeds go on. Their
+ * outcome has these, too, the scene's `text`, and the `types` that the runs have shown: true if one scene suffices for
+ * the type. The first one makes the first stage of the types in its hints, or else a survey, and gives the `reports` by
+ * type. The second makes the further stages of the type in its hints, or asks its one cell, and closes the type. */
+tc_work_fn tc_map_ask_scene, tc_map_ask_type;
+/* Its attack has a finding as its only part. A run that shows it has `run` and `attack_command`. */
+extern const struct tc_attack_kind tc_map_finding_kind;
+/* The name of the next run of the batch with this key. */
+void tc_map_name_run(const char *key, const json_t *outcome, char name[static TC_NAME_MAX]);
+/* The lists of `points` that must judge the newly accepted variants among the cells of an outcome, which gets their
+ * number as `accepted`. Released by the caller. */
+json_t *tc_map_plan_harm(json_t *outcome);
+/* Runs these points on with the oracles. The outcome has their violations as `harm`, and how many it `tried`. */
 tc_work_fn tc_map_judge_harm;
 
 /* ---- map_part.c: one type or cell of the map on a command line ---- */

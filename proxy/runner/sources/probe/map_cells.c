@@ -4,8 +4,7 @@
  * a new cell must get the same answer twice, or it is marked `varies`. A changed cell must differ from the map in four
  * runs with different seeds, both among the other variants and alone. */
 #include "map.h"
-
-#include "reports/result/reactions.h"
+#include "map_file.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -55,27 +54,21 @@ static void forget_report(json_t *cell)
         json_object_del(cell, names[i]);
 }
 
-static void set_status(json_t *cell, const char *status)
-{
-    tc_json_set(cell, "status", tc_json_text(status));
-}
-
 /* Settles the cell without a report. `answer` may be NULL. */
 static void settle_as(json_t *cell, const char *status, const char *answer)
 {
     forget_report(cell);
-    set_status(cell, status);
-    if (answer)
-        tc_json_set(cell, "answer", tc_json_text(answer));
+    tc_json_set_text(cell, "status", status);
+    tc_json_set_text(cell, "answer", answer);
 }
 
-struct tc_map_type tc_map_open_type(const json_t *map, const json_t *tests, const json_t *given)
+struct tc_map_type tc_map_open_type(const json_t *map, const json_t *given)
 {
-    const json_t *base = json_object_get(given, "base");
+
     const json_t *part = json_object_get(map, "part");
     const bool is_provisional = tc_json_true(json_array_get(json_object_get(map, "base"), 0), "provisional");
-    struct tc_map_type type = {.scene = tc_json_string(tests, "scene"),
-                               .name = tc_json_string(tests, "type"),
+    struct tc_map_type type = {.scene = tc_json_string(given, "scene"),
+                               .name = tc_json_string(given, "type"),
                                .allows_fixes = is_provisional && !tc_json_true(map, "updates"),
                                .cells = json_object(),
                                .reports = json_object()};
@@ -84,12 +77,11 @@ struct tc_map_type tc_map_open_type(const json_t *map, const json_t *tests, cons
         ensure_cell(&type, part);
     else
         tc_map_cell(&type, TC_MAP_COUNT_KEY);
-    for (size_t i = 0; i < json_array_size(base); i++) {
-        const json_t *old = json_array_get(base, i);
+    TC_JSON_EACH (old, json_object_get(given, "base")) {
         json_t *cell = tc_json_has(part, "answer") ? tc_map_get(type.cells, old) : ensure_cell(&type, old);
         json_object_set(cell, "before", json_object_get(old, "answer"));
         json_object_set(cell, "line", json_object_get(old, "line"));
-        if (cell && (tc_json_is(old, "answer", "varies") || tc_json_is(old, "answer", "unreached")))
+        if (cell && tc_answer_is(old, "varies,unreached"))
             settle_as(cell, "same", tc_json_string(old, "answer"));
     }
     return type;
@@ -104,13 +96,10 @@ static bool is_unsettled(const json_t *cell)
 
 static bool has_unsettled(json_t *cells, bool must_be_old)
 {
-    const char *key;
-    const json_t *cell;
-    json_object_foreach(cells, key, cell)
-    {
-        if (is_unsettled(cell) && (!must_be_old || tc_json_has(cell, "before")))
+    TC_JSON_KEYS (key, cells)
+        if (is_unsettled(json_object_get(cells, key)) &&
+            (!must_be_old || tc_json_has(json_object_get(cells, key), "before")))
             return true;
-    }
     return false;
 }
 
@@ -139,12 +128,11 @@ static bool is_due(enum tc_map_stage stage, const json_t *cell)
 json_t *tc_map_plan_stage(const struct tc_map_type *type)
 {
     const enum tc_map_stage stage = type->stage;
-    json_t *job = make_job(type->name, stage != TC_MAP_FIRST, is_alone(stage)), *cells = type->cells, *cell;
+    json_t *job = make_job(type->name, stage != TC_MAP_FIRST, is_alone(stage)), *cells = type->cells;
     json_t *expected = json_object_get(job, "expected"), *usual = json_object_get(job, "usual");
     const bool is_whole = stage == TC_MAP_FIRST || (stage == TC_MAP_AGAIN && has_unsettled(cells, true));
-    const char *key;
-    json_object_foreach(cells, key, cell)
-    {
+    TC_JSON_KEYS (key, cells) {
+        const json_t *cell = json_object_get(cells, key);
         const bool has_room = !is_alone(stage) || json_object_size(expected) < ALONE_MAX;
         if (is_whole || (is_due(stage, cell) && has_room))
             json_object_set(expected, key, get_expected(cell));
@@ -183,13 +171,13 @@ static void take_report(json_t *cell, json_t *report)
 static bool is_stricter(const json_t *cell)
 {
     const bool had_acted =
-        tc_json_is(cell, "before", "accepted") || strncmp(tc_json_string(cell, "before"), "does ", 5) == 0;
+        tc_json_is(cell, "before", "accepted") || tc_has_prefix(tc_json_string(cell, "before"), "does ");
     if (tc_json_has(cell, "finding") || tc_json_is(cell, "before", tc_json_string(cell, "answer")))
         return false;
     if (tc_json_is(cell, "before", "crashes") || tc_json_is(cell, "answer", "refused") ||
         tc_cell_compare_count(cell) > 0)
         return true;
-    return had_acted && (tc_json_is(cell, "answer", "blocks") || tc_json_is(cell, "answer", "disconnects"));
+    return had_acted && tc_answer_is(cell, "blocks,disconnects");
 }
 
 static void settle_fix(const struct tc_map_type *type, json_t *cell)
@@ -209,9 +197,9 @@ static void settle_old(enum tc_map_stage stage, json_t *cell, json_t *report)
     } else if (report) {
         take_report(cell, report);
         if (tc_json_is(cell, "before", tc_json_string(report, "answer")))
-            set_status(cell, "same");
+            tc_json_set_text(cell, "status", "same");
         else if (stage == TC_MAP_ALONE_AGAIN)
-            set_status(cell, "changed");
+            tc_json_set_text(cell, "status", "changed");
     }
 }
 
@@ -220,16 +208,12 @@ static void settle_old(enum tc_map_stage stage, json_t *cell, json_t *report)
 static void settle_rest(json_t *cells)
 {
     bool has_change = false;
-    const char *key;
-    json_t *cell;
-    json_object_foreach(cells, key, cell)
-    {
-        has_change |= tc_json_is(cell, "status", "changed");
-    }
-    json_object_foreach(cells, key, cell)
-    {
+    TC_JSON_KEYS (key, cells)
+        has_change |= tc_json_is(json_object_get(cells, key), "status", "changed");
+    TC_JSON_KEYS (key, cells) {
+        json_t *cell = json_object_get(cells, key);
         if (is_unsettled(cell) && has_change && tc_json_has(cell, "answer"))
-            set_status(cell, "changed");
+            tc_json_set_text(cell, "status", "changed");
         else if (is_unsettled(cell))
             settle_as(cell, has_change ? "skipped" : "open", NULL);
     }
@@ -240,7 +224,7 @@ static void settle_new(enum tc_map_stage stage, json_t *cell, json_t *report)
     if (stage == TC_MAP_FIRST && *tc_json_string(report, "answer"))
         take_report(cell, report);
     else if (stage == TC_MAP_AGAIN && report && is_same(cell, report, "answer"))
-        set_status(cell, "new");
+        tc_json_set_text(cell, "status", "new");
     else if (report && tc_json_is(report, "answer", ""))
         settle_as(cell, "skipped", NULL);
     else if (!is_alone(stage))
@@ -271,16 +255,11 @@ static void drop_variants(json_t *cells)
 
 void tc_map_settle_stage(struct tc_map_type *type)
 {
-    const char *key;
-    json_t *item;
-    json_object_foreach(type->reports, key, item)
-    {
-        if (type->stage == TC_MAP_FIRST && *tc_json_string(item, "answer"))
+    TC_JSON_KEYS (key, type->reports)
+        if (type->stage == TC_MAP_FIRST && *tc_json_string(json_object_get(type->reports, key), "answer"))
             tc_map_cell(type, key);
-    }
-    json_object_foreach(type->cells, key, item)
-    {
-        json_t *report = json_object_get(type->reports, key);
+    TC_JSON_KEYS (key, type->cells) {
+        json_t *item = json_object_get(type->cells, key), *report = json_object_get(type->reports, key);
         if (is_unsettled(item))
             (tc_json_has(item, "before") ? settle_old : settle_new)(type->stage, item, report);
         settle_fix(type, item);
@@ -306,74 +285,25 @@ bool tc_map_settle_part(struct tc_map_type *type, const json_t *part, bool is_ba
     if (!*tc_json_string(report, "answer") || !(is_base || tc_json_has(cell, "before") || is_conclusive(part, report)))
         return false;
     take_report(cell, report);
-    set_status(cell, "new");
+    tc_json_set_text(cell, "status", "new");
     if (tc_json_has(cell, "before") && !tc_json_is(cell, "before", "varies"))
         settle_old(TC_MAP_ALONE_AGAIN, cell, report);
     return true;
 }
 
-/* Of a stage that did not come to its end, the answers count as far as they are findings. */
-void tc_map_close_type(struct tc_map_type *type, json_t *outcome)
+static json_t *make_finding(const json_t *cell)
 {
-    const char *key;
-    json_t *cells = json_array(), *found = json_array(), *item;
-    json_object_foreach(type->reports, key, item)
-    {
-        if (tc_json_has(item, "finding") && is_unsettled(tc_map_cell(type, key)))
-            take_report(tc_map_cell(type, key), item);
-    }
-    json_object_foreach(type->cells, key, item)
-    {
-        if (is_unsettled(item) && tc_json_has(item, "before"))
-            settle_old(TC_MAP_FIRST, item, json_object_get(type->reports, key));
-        if (is_unsettled(item) && tc_json_has(item, "finding"))
-            tc_json_set(item, "unconfirmed", json_true());
-        if (tc_json_has(item, "finding"))
-            tc_map_add_finding(found, item);
-        json_object_del(item, "finding");
-        if (is_unsettled(item))
-            settle_as(item, "open", NULL);
-        json_array_append(cells, item);
-    }
-    tc_json_set(outcome, "cells", cells);
-    tc_json_set(outcome, "found", found);
-    json_decref(type->cells);
-    json_decref(type->reports);
-}
-
-json_t *tc_map_list_kept(const json_t *cells)
-{
-    json_t *kept = json_array();
-    for (size_t i = 0; i < json_array_size(cells); i++) {
-        json_t *cell = json_array_get(cells, i);
-        json_auto_t *copy = json_copy(cell);
-        if (tc_json_is(cell, "status", "open") || tc_json_is(cell, "status", "skipped"))
-            json_object_set(copy, "answer", json_object_get(cell, "before"));
-        if (tc_json_has(copy, "answer"))
-            json_array_append(kept, copy);
-    }
-    return kept;
-}
-
-/* ---- findings ---- */
-
-static json_t *make_finding(const json_t *item)
-{
-    json_t *finding = json_deep_copy(item);
+    json_t *finding = json_deep_copy(cell);
     char name[2 * TC_NAME_MAX];
-    if (tc_json_has(item, "kind"))
-        return finding;
-    snprintf(name, sizeof name, "%.48s-%s", tc_json_string(item, "type"), tc_json_string(item, "finding"));
+    snprintf(name, sizeof name, "%.48s-%s", tc_json_string(cell, "type"), tc_json_string(cell, "finding"));
     for (char *at = name; *at; at++)
         if (!strchr("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._", *at))
             *at = '-';
-    tc_json_set(finding, "name", tc_json_text(name));
-    tc_json_set(finding, "kind", tc_json_text(tc_json_string(item, "finding")));
-    tc_json_set(finding, "known", json_boolean(tc_json_is(item, "status", "same")));
-    tc_json_set(finding, "count", json_integer(1));
-    static const char *const of_cell[] = {"finding", "status", "before", "line"};
-    for (size_t i = 0; i < sizeof of_cell / sizeof *of_cell; i++)
-        json_object_del(finding, of_cell[i]);
+    json_object_update_new(finding,
+                           json_pack("{s:s, s:s, s:b, s:i}", "name", name, "kind", tc_json_string(cell, "finding"),
+                                     "known", tc_json_is(cell, "status", "same"), "count", 1));
+    for (const char *const *key = (const char *[]){"finding", "status", "before", "line", NULL}; *key; key++)
+        json_object_del(finding, *key);
     return finding;
 }
 
@@ -383,20 +313,58 @@ static int weigh_finding(const json_t *finding)
     return 2 * tc_json_true(finding, "tolerated") + !tc_json_true(finding, "known");
 }
 
-bool tc_map_add_finding(json_t *findings, const json_t *item)
+json_t *tc_map_merge_findings(const json_t *findings)
 {
-    json_t *finding = make_finding(item);
-    for (size_t i = 0; i < json_array_size(findings); i++) {
-        json_t *old = json_array_get(findings, i);
-        if (!is_same(old, finding, "name") || !tc_probe_has_same_id(old, finding))
-            continue;
-        const int64_t count = tc_json_integer(old, "count") + tc_json_integer(finding, "count");
-        if (weigh_finding(finding) > weigh_finding(old))
-            json_array_set(findings, i, finding);
-        tc_json_set(json_array_get(findings, i), "count", json_integer(count));
-        json_decref(finding);
-        return false;
+    json_auto_t *by_cause = json_object();
+
+    TC_JSON_EACH (finding, findings) {
+        TC_AUTO(tc_buf) cause = {0};
+        tc_item_write_id(finding, &cause);
+        tc_buf_format(&cause, "\t%s", tc_json_string(finding, "name"));
+        json_t *old = json_object_get(by_cause, tc_buf_get(&cause));
+        json_t *best = old && weigh_finding(old) >= weigh_finding(finding) ? old : finding;
+        tc_json_set(best, "count", json_integer(tc_json_integer(old, "count") + tc_json_integer(finding, "count")));
+        json_object_set_nocheck(by_cause, tc_buf_get(&cause), best);
     }
-    json_array_append_new(findings, finding);
-    return true;
+    return tc_map_sort_members(by_cause);
+}
+
+/* Of a stage that did not come to its end, the answers count as far as they are findings. */
+void tc_map_close_type(struct tc_map_type *type, json_t *outcome)
+{
+    json_auto_t *found = json_array();
+    json_t *cells = json_array();
+    TC_JSON_KEYS (key, type->reports)
+        if (tc_json_has(json_object_get(type->reports, key), "finding") && is_unsettled(tc_map_cell(type, key)))
+            take_report(tc_map_cell(type, key), json_object_get(type->reports, key));
+    TC_JSON_KEYS (key, type->cells) {
+        json_t *item = json_object_get(type->cells, key);
+        if (is_unsettled(item) && tc_json_has(item, "before"))
+            settle_old(TC_MAP_FIRST, item, json_object_get(type->reports, key));
+        if (is_unsettled(item) && tc_json_has(item, "finding"))
+            tc_json_set(item, "unconfirmed", json_true());
+        if (tc_json_has(item, "finding"))
+            json_array_append_new(found, make_finding(item));
+        json_object_del(item, "finding");
+        if (is_unsettled(item))
+            settle_as(item, "open", NULL);
+        json_array_append(cells, item);
+    }
+    tc_json_set(outcome, "cells", cells);
+    tc_json_set(outcome, "found", tc_map_merge_findings(found));
+    json_decref(type->cells);
+    json_decref(type->reports);
+}
+
+json_t *tc_map_list_kept(const json_t *cells)
+{
+    json_t *kept = json_array();
+    TC_JSON_EACH (cell, cells) {
+        json_auto_t *copy = json_copy(cell);
+        if (tc_json_is(cell, "status", "open") || tc_json_is(cell, "status", "skipped"))
+            json_object_set(copy, "answer", json_object_get(cell, "before"));
+        if (tc_json_has(copy, "answer"))
+            json_array_append(kept, copy);
+    }
+    return kept;
 }

@@ -2,6 +2,7 @@
 
 #include "proxy/base/clean.h"
 #include "proxy/base/formats.h"
+#include "proxy/base/order.h"
 #include "reports/out.h"
 
 #include <ctype.h>
@@ -49,17 +50,6 @@ static bool is_number(const char *text)
     return digits > 0 && digits <= 9 && !text[digits] && (text[0] != '0' || digits == 1);
 }
 
-/* Splits a path for the functions of out.h. */
-static int split_path(const char *path, char dir[static PATH_BYTES_MAX], const char **name, struct tc_error *err)
-{
-    const char *slash = strrchr(path, '/');
-    *name = slash ? slash + 1 : path;
-    if (strlen(path) >= PATH_BYTES_MAX)
-        return tc_error_set(err, TC_EUSAGE, "the path of the map is longer than %d bytes", PATH_BYTES_MAX - 1);
-    snprintf(dir, PATH_BYTES_MAX, "%.*s", slash ? (int)(slash - path) : 1, slash ? path : ".");
-    return 0;
-}
-
 /* ---- reading ---- */
 
 struct reader {
@@ -68,23 +58,20 @@ struct reader {
     size_t line;
     bool has_header, has_end, is_provisional;
     json_t *cells;
-    json_t *index; /* scene → type → field → variant → cell */
+    json_t *index; /* the same by their keys */
     struct tc_error *err;
 };
 
 __attribute__((format(printf, 3, 4))) static int refuse(const struct reader *r, const char *advice, const char *format,
                                                         ...)
 {
-    struct tc_buf problem = {0}, safe = {0};
+    TC_AUTO(tc_buf) problem = {0}, safe = {0};
     va_list args;
     va_start(args, format);
     tc_buf_vformat(&problem, format, args);
     va_end(args);
     tc_buf_escape(&safe, TC_ESCAPE_TERMINAL, tc_buf_get(&problem));
-    tc_error_set(r->err, TC_EUSAGE, "%s:%zu: %s. %s", r->path, r->line, tc_buf_get(&safe), advice);
-    tc_buf_free(&problem);
-    tc_buf_free(&safe);
-    return TC_EUSAGE;
+    return tc_error_set(r->err, TC_EUSAGE, "%s:%zu: %s. %s", r->path, r->line, tc_buf_get(&safe), advice);
 }
 
 /* Removes the blanks that editors put around a column, and the quotes of spreadsheets. */
@@ -185,12 +172,13 @@ static int check_answer(const struct reader *r, const char *field, const char *v
     return refuse_word(r, "\"does STEPS\" or an answer", answers, answer);
 }
 
-/* The member of an object, which is added as an empty object if it is missing. NULL: out of memory. */
-static json_t *ensure_member(json_t *object, const char *name)
+/* The key of a cell of this type in the index. Borrowed from `key`, which is empty. */
+static const char *write_key(const json_t *cell, const char *field, const char *variant, struct tc_buf *key)
 {
-    if (!json_object_get(object, name))
-        json_object_set_new(object, name, json_object());
-    return json_object_get(object, name);
+    const char *type = tc_json_string(cell, "type");
+    tc_buf_format(key, "%s %zu %zu %s%s%s", tc_json_string(cell, "scene"), strlen(type), strlen(field), type, field,
+                  variant);
+    return tc_buf_get(key);
 }
 
 /* `shared` has the members that all cells of the line have in common. */
@@ -205,16 +193,15 @@ static int add_cell(struct reader *r, json_t *shared, char *variant)
         return rc;
     if (json_array_size(r->cells) == TC_MAP_CELLS_MAX)
         return refuse(r, RESTORE, "the map has more than %u cells", TC_MAP_CELLS_MAX);
-    json_t *variants = r->index;
-    for (int i = SCENE; i <= FIELD; i++)
-        variants = ensure_member(variants, tc_json_string(shared, column_names[i]));
-    const json_t *earlier = json_object_get(variants, variant);
+    TC_AUTO(tc_buf) key = {0};
+    const json_t *earlier =
+        json_object_get(r->index, write_key(shared, tc_json_string(shared, "field"), variant, &key));
     if (earlier)
         return refuse(r, RESTORE, "the variant \"%.60s\" of the field \"%.120s\" already has an answer in line %lld",
                       variant, tc_json_string(shared, "field"), (long long)tc_json_integer(earlier, "line"));
     json_t *cell = json_copy(shared);
     if (json_array_append_new(r->cells, cell) != 0 || json_object_set_new(cell, "variant", json_string(variant)) != 0 ||
-        json_object_set(variants, variant, cell) != 0)
+        json_object_set(r->index, tc_buf_get(&key), cell) != 0)
         return tc_error_set(r->err, TC_EMEMORY, "%s: no memory for its cells", r->path);
     return 0;
 }
@@ -282,13 +269,12 @@ static int read_lines(struct reader *r, char *text, const char *end)
 
 static int check_counts(struct reader *r)
 {
-    for (size_t i = 0; i < json_array_size(r->cells); i++) {
-        const json_t *cell = json_array_get(r->cells, i);
-        const char *scene = tc_json_string(cell, "scene"), *type = tc_json_string(cell, "type");
-        const json_t *fields = json_object_get(json_object_get(r->index, scene), type);
+    TC_JSON_EACH (cell, r->cells) {
+        TC_AUTO(tc_buf) key = {0};
         r->line = (size_t)tc_json_integer(cell, "line");
-        if (!tc_json_has(json_object_get(fields, "-"), "count"))
-            return refuse(r, RESTORE, "the type \"%.80s\" has no line with its count in the scene %s", type, scene);
+        if (!tc_json_has(r->index, write_key(cell, "-", "count", &key)))
+            return refuse(r, RESTORE, "the type \"%.80s\" has no line with its count in its scene",
+                          tc_json_string(cell, "type"));
     }
     return 0;
 }
@@ -325,11 +311,10 @@ int tc_map_read(const char *path, const char *protocol, uint32_t n, json_t **cel
     struct reader reader = {.path = path, .protocol = protocol, .n = n, .err = err};
     TC_AUTO(tc_buf) file = {0};
     struct tc_error why = {0};
-    char dir[PATH_BYTES_MAX];
-    const char *name;
-    int rc = split_path(path, dir, &name, &why);
-    if (rc == 0)
-        rc = tc_out_read(dir, name, TC_MAP_BYTES_MAX, &file, &why);
+    *cells = NULL;
+    if (strlen(path) >= PATH_BYTES_MAX)
+        return tc_error_set(err, TC_EUSAGE, "the path of the map is longer than %d bytes", PATH_BYTES_MAX - 1);
+    int rc = tc_out_read(*path == '/' ? "" : ".", path + (*path == '/'), TC_MAP_BYTES_MAX, &file, &why);
     if (rc == 0)
         rc = parse_map(&reader, &file);
     else if (rc == TC_ELIMIT || rc == TC_EIO)
@@ -342,38 +327,20 @@ int tc_map_read(const char *path, const char *protocol, uint32_t n, json_t **cel
 
 /* ---- writing ---- */
 
-struct cell {
-    const char *texts[COLUMNS];
-};
-
-/* The order within a type: its count, its other own cells, its fields. */
-enum rank { RANK_COUNT, RANK_TYPE, RANK_FIELD };
-
-static enum rank rank_cell(const struct cell *cell)
+json_t *tc_map_sort_members(json_t *object)
 {
-    if (strcmp(cell->texts[FIELD], "-") != 0)
-        return RANK_FIELD;
-    return strcmp(cell->texts[VARIANT], "count") == 0 ? RANK_COUNT : RANK_TYPE;
-}
-
-/* The first column in which the cells differ, or COLUMNS. */
-static int find_difference(const struct cell *a, const struct cell *b)
-{
-    int column = SCENE;
-    while (column < COLUMNS && strcmp(a->texts[column], b->texts[column]) == 0)
-        column++;
-    return column;
-}
-
-static int compare_cells(const void *left, const void *right)
-{
-    const struct cell *a = left, *b = right;
-    const int column = find_difference(a, b);
-    if (column == SCENE)
-        return find_word(scenes, a->texts[SCENE]) - find_word(scenes, b->texts[SCENE]);
-    if (column > TYPE && rank_cell(a) != rank_cell(b))
-        return (int)rank_cell(a) - (int)rank_cell(b);
-    return column == COLUMNS ? 0 : strcmp(a->texts[column], b->texts[column]);
+    const char **keys = calloc(json_object_size(object) + 1, sizeof *keys);
+    size_t count = 0;
+    if (!keys)
+        return NULL;
+    TC_JSON_KEYS (key, object)
+        keys[count++] = key;
+    qsort((void *)keys, count, sizeof *keys, tc_compare_texts);
+    json_t *values = json_array();
+    for (size_t i = 0; i < count; i++)
+        json_array_append(values, json_object_get(object, keys[i]));
+    free((void *)keys);
+    return values;
 }
 
 /* The file is ASCII, so that no editor changes its encoding and no name can hide a line of a diff. */
@@ -391,50 +358,46 @@ static void add_escaped(struct tc_buf *out, const char *text, bool is_variant)
     }
 }
 
-/* Continues the line of `last` if only the variant differs, and then sets `last` to the cell. */
-static void write_cell(struct tc_buf *out, struct cell *last, const struct cell *cell)
+/* Adds the line that has only this cell, under a key that sorts it. Within a type, the count comes first, then its
+ * other own cells, and then its fields. A count of `varies` stands in for one that is missing. */
+static void add_line(json_t *lines, const json_t *cell)
 {
-    const bool is_new_line = find_difference(last, cell) < VARIANT;
-    tc_buf_add(out, is_new_line ? "\n" : " ");
-    for (int i = SCENE; is_new_line && i < VARIANT; i++) {
-        add_escaped(out, cell->texts[i], false);
-        tc_buf_add(out, "\t");
+    TC_AUTO(tc_buf) key = {0}, type = {0}, rest = {0};
+    const bool is_of_type = tc_json_is(cell, "field", "-");
+    for (int i = SCENE; i < COLUMNS; i++) {
+        add_escaped(i <= TYPE ? &type : &rest, tc_json_string(cell, column_names[i]), i == VARIANT);
+        tc_buf_add(i <= TYPE ? &type : &rest, i < VARIANT ? "\t" : "");
     }
-    add_escaped(out, cell->texts[VARIANT], true);
-    *last = *cell;
+    tc_buf_format(&key, "%d%s", find_word(scenes, tc_json_string(cell, "scene")), tc_buf_get(&type));
+    if (!json_object_get(lines, tc_buf_get(&key)))
+        json_object_set_new(lines, tc_buf_get(&key), json_sprintf("%s-\tvaries\tcount", tc_buf_get(&type)));
+    if (!is_of_type || !tc_json_is(cell, "variant", "count"))
+        tc_buf_format(&key, "%d%s", !is_of_type, tc_buf_get(&rest));
+    json_object_set_new(lines, tc_buf_get(&key), json_sprintf("%s%s", tc_buf_get(&type), tc_buf_get(&rest)));
 }
 
+/* Cells that differ only in their variants share a line. */
 static void write_cells(struct tc_buf *out, const json_t *cells)
 {
-    struct cell *sorted = calloc(json_array_size(cells) + 1, sizeof *sorted);
-    if (!sorted) {
-        out->failed = true;
-        return;
+    json_auto_t *lines = json_object();
+    TC_JSON_EACH (cell, cells)
+        if (*tc_json_string(cell, "answer"))
+            add_line(lines, cell);
+    json_auto_t *sorted = tc_map_sort_members(lines);
+    const char *last = "";
+    out->failed |= !lines || !sorted;
+    TC_JSON_EACH (text, sorted) {
+        const char *line = json_string_value(text);
+        const size_t shared = (size_t)(strrchr(line, '\t') + 1 - line);
+        const bool is_continued = strncmp(line, last, shared) == 0;
+        tc_buf_format(out, is_continued ? " %s" : "\n%s", is_continued ? line + shared : line);
+        last = line;
     }
-    size_t count = 0;
-    for (size_t i = 0; i < json_array_size(cells); i++) {
-        for (int column = SCENE; column < COLUMNS; column++)
-            sorted[count].texts[column] = tc_json_string(json_array_get(cells, i), column_names[column]);
-        if (sorted[count].texts[ANSWER][0])
-            count++;
-    }
-    qsort(sorted, count, sizeof *sorted, compare_cells);
-    struct cell last = {{"", "", "", "", ""}};
-    for (const struct cell *cell = sorted; cell < sorted + count; cell++) {
-        if (find_difference(&last, cell) <= TYPE && rank_cell(cell) != RANK_COUNT)
-            write_cell(out, &last, &(struct cell){{cell->texts[SCENE], cell->texts[TYPE], "-", "varies", "count"}});
-        write_cell(out, &last, cell);
-    }
-    free(sorted);
 }
 
 int tc_map_write(const char *path, const char *protocol, uint32_t n, const json_t *cells, struct tc_error *err)
 {
-    char dir[PATH_BYTES_MAX];
-    const char *name;
-    int rc = split_path(path, dir, &name, err);
-    if (rc < 0)
-        return rc;
+    int rc;
     TC_AUTO(tc_buf) file = {0};
     const bool is_provisional = tc_json_true(json_array_get(cells, 0), "provisional");
     tc_buf_format(&file, "%s%s" MAGIC "\t%d\t", preamble, is_provisional ? PROVISIONAL "\n" : "",
@@ -451,7 +414,7 @@ int tc_map_write(const char *path, const char *protocol, uint32_t n, const json_
     else if (parse_map(&reader, &file) < 0)
         rc = tc_error_set(err, TC_EINTERNAL, "the new map was not written, because it would be refused: %s", why.text);
     else
-        rc = tc_out_replace(dir, name, &file, err);
+        rc = tc_files_replace(path, file.data, file.len, err);
     json_decref(reader.cells);
     return rc;
 }

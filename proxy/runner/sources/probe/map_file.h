@@ -6,7 +6,7 @@
 #ifndef TC_MAP_FILE_H
 #define TC_MAP_FILE_H
 
-#include "reports/json.h"
+#include "reports/json_items.h"
 
 #define TC_MAP_BYTES_MAX ((size_t)16 << 20)
 #define TC_MAP_CELLS_MAX 200000u
@@ -20,8 +20,11 @@ int tc_map_read(const char *path, const char *protocol, uint32_t n, json_t **cel
 
 /* Replaces the file atomically. The order of `cells` does not matter, and those without an answer are left out. A type
  * that is then without its count gets the count `varies`.
- * TC_EINTERNAL: tc_map_read would refuse these cells. TC_EUSAGE: the path is too long. TC_EIO, TC_EMEMORY.
+ * TC_EINTERNAL: tc_map_read would refuse these cells. TC_EIO, TC_EMEMORY.
  * After an error the file is unchanged. */
 int tc_map_write(const char *path, const char *protocol, uint32_t n, const json_t *cells, struct tc_error *err);
+
+/* The values of an object in the order of their keys. Released by the caller; NULL if out of memory. */
+json_t *tc_map_sort_members(json_t *object);
 
 #endif

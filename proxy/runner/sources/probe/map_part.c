@@ -3,7 +3,6 @@
 #include "map.h"
 
 #include "proxy/base/shell.h"
-#include "reports/result/reactions.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -63,12 +62,10 @@ bool tc_map_has_part(const json_t *cells, const json_t *part)
     TC_AUTO(tc_buf) first = {0};
     bool has_answer = !tc_json_has(part, "variant");
     tc_buf_bytes(&first, variant, strcspn(variant, "&"));
-    for (size_t i = 0; i < json_array_size(cells); i++) {
-        const json_t *cell = json_array_get(cells, i);
+    TC_JSON_EACH (cell, cells)
         if (tc_json_is(cell, "field", tc_json_string(part, "field")) &&
             (tc_json_is(cell, "variant", variant) || tc_json_is(cell, "variant", tc_buf_get(&first))))
             has_answer |= tc_json_has(cell, "answer") && !tc_json_is(cell, "answer", "varies");
-    }
     return has_answer;
 }
 
@@ -90,7 +87,7 @@ void tc_map_set_repeat(const json_t *spec, json_t *item)
     add_part(item, is_alone ? CELL_WORDS : PLACE_WORDS, &part);
     tc_shell_line(line, sizeof line, "probe", TC_MAP_NAME);
     tc_shell_option(line, sizeof line, "ask", tc_buf_get(&part));
-    if (tc_reactions_is_cell(item))
+    if (tc_item_kind(item) == TC_ITEM_CELL)
         tc_shell_option(line, sizeof line, tc_json_string(map, "base_option"), tc_json_string(map, "base_path"));
     tc_json_set(item, "repeat", json_sprintf("%s %s", line, tc_json_string(spec, "repeat_with")));
     tc_json_set(item, "minimal", json_boolean(is_alone));

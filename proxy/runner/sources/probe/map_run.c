@@ -1,13 +1,13 @@
 /* The runs of the map, in their worker: writes each plan as an attack, and reads the tables that it reports. */
 #include "map.h"
 
+#include "proxy/base/random.h"
 #include "proxy/base/shell.h"
 #include "reports/out.h"
 
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define TRIES     3    /* runs in a row that bring nothing new, until a job or the attack of a finding is given up */
 #define RUNS_MAX  9000 /* of a batch */
@@ -16,21 +16,18 @@
 struct asking {
     const struct tc_job *job;
     const json_t *map; /* of the spec */
-    const char *scene;
+    const char *key, *scene;
     struct tc_map_type type; /* unless the batch asks a scene */
     json_t *reports;         /* by type, and then by key */
     json_t *outcome;
-    char run[48];  /* the name of the latest run */
-    bool has_news; /* that run has reported an answer or a memory, or completed a job */
+    char run[TC_NAME_MAX]; /* the name of the latest run */
+    bool has_news;         /* that run has reported an answer or a memory, or completed a job */
 };
 
 /* ---- the plan ---- */
 
 static void add_lua_value(json_t *value, int indent, struct tc_buf *out)
 {
-    const char *name;
-    json_t *member;
-    size_t i;
     if (json_is_string(value)) {
         tc_buf_lua(out, json_string_value(value));
     } else if (json_is_number(value)) {
@@ -38,19 +35,15 @@ static void add_lua_value(json_t *value, int indent, struct tc_buf *out)
     } else if (!json_is_array(value) && !json_is_object(value)) {
         tc_buf_add(out, json_is_true(value) ? "true" : "false");
     } else {
+        void *at = json_object_iter(value);
         tc_buf_add(out, "{\n");
-        json_array_foreach(value, i, member)
-        {
-            tc_buf_format(out, "%*s", indent + 2, "");
-            add_lua_value(member, indent + 2, out);
-            tc_buf_add(out, ",\n");
-        }
-        json_object_foreach(value, name, member)
-        {
-            tc_buf_format(out, "%*s[", indent + 2, "");
-            tc_buf_lua(out, name);
-            tc_buf_add(out, "] = ");
-            add_lua_value(member, indent + 2, out);
+        for (size_t i = 0; at || i < json_array_size(value); i++, at = json_object_iter_next(value, at)) {
+            tc_buf_format(out, "%*s%s", indent + 2, "", at ? "[" : "");
+            if (at) {
+                tc_buf_lua(out, json_object_iter_key(at));
+                tc_buf_add(out, "] = ");
+            }
+            add_lua_value(at ? json_object_iter_value(at) : json_array_get(value, i), indent + 2, out);
             tc_buf_add(out, ",\n");
         }
         tc_buf_format(out, "%*s}", indent, "");
@@ -120,12 +113,10 @@ static json_t *write_attack(const struct asking *a, json_t *item, uint32_t try)
 static void read_cells(struct asking *a, const json_t *result, json_t *job, const json_t *table)
 {
     const json_t *crash = tc_json_find(json_object_get(result, "causes"), "oracle", "crashes");
-    json_t *cell;
-    size_t i;
+
     if (!tc_json_has(job, "answers"))
         tc_json_set(job, "answers", json_object());
-    json_array_foreach(json_object_get(table, "cells"), i, cell)
-    {
+    TC_JSON_EACH (cell, json_object_get(table, "cells")) {
         const char *key = tc_json_string(cell, "key");
         if (tc_json_is(cell, "answer", "crashes")) {
             json_object_set(cell, "id", json_object_get(crash, "id"));
@@ -140,46 +131,46 @@ static void read_cells(struct asking *a, const json_t *result, json_t *job, cons
 /* Removes the jobs that are complete. Returns whether the attack came to its end. */
 static bool read_tables(struct asking *a, const json_t *result, json_t *jobs)
 {
-    char path[TC_SUBPATH_MAX], *line = NULL;
-    size_t size = 0;
+    char dir[TC_SUBPATH_MAX];
     bool has_finished = false;
-    snprintf(path, sizeof path, "%s/%s/observations.jsonl", a->job->dir, a->run);
-    FILE *file = fopen(path, "re");
-    if (!file)
-        return false;
-    while (getline(&line, &size, file) > 0) {
-        json_auto_t *note = strstr(line, "\"name\":\"map.") ? json_loads(line, 0, NULL) : NULL;
-        const json_t *table = tc_json_is(note, "e", "note") ? json_object_get(note, "table") : NULL;
-        if (table && tc_json_is(note, "name", "map.scene")) {
+    snprintf(dir, sizeof dir, "%s/%s", a->job->dir, a->run);
+    json_auto_t *notes = tc_probe_read_notes(dir);
+    TC_JSON_EACH (note, notes) {
+        const json_t *table = json_object_get(note, "table");
+        if (tc_json_is(note, "name", "map.scene")) {
             json_object_set(a->outcome, "text", json_object_get(table, "text"));
             json_object_update(json_object_get(a->outcome, "types"), json_object_get(table, "types"));
             has_finished = true;
         }
-        for (size_t i = 0; i < json_array_size(jobs); i++) {
-            if (!json_equal(json_object_get(table, "type"), json_object_get(json_array_get(jobs, i), "type")))
+        TC_JSON_EACH (job, tc_has_prefix(tc_json_string(note, "name"), "map.") ? jobs : NULL) {
+            if (!json_equal(json_object_get(table, "type"), json_object_get(job, "type")))
                 continue;
-            read_cells(a, result, json_array_get(jobs, i), table);
+            read_cells(a, result, job, table);
             a->has_news = true;
             if (tc_json_is(note, "name", "map.done"))
-                json_array_remove(jobs, i);
+                json_array_remove(jobs, job_at);
         }
     }
-    free(line);
-    (void)fclose(file);
     return has_finished;
 }
 
-/* Takes over the words, and adds what the run reports to its jobs. With `must_work`, a run that breaks off ends the
- * probe, and is kept. False: the batch cannot go on. */
-static bool run_jobs(struct asking *a, json_t *words, json_t *jobs, bool must_work)
+/* All names have one length, so that the nodes get the same arguments in each run. */
+void tc_map_name_run(const char *key, const json_t *outcome, char name[static TC_NAME_MAX])
+{
+    snprintf(name, TC_NAME_MAX, "runs/m%09llx-%04u", (unsigned long long)(tc_random_mix_text(0, key) >> 28),
+             (unsigned)tc_json_integer(outcome, "runs") + 1);
+}
+
+/* Takes over the words, and adds what the run reports to its jobs. A run that breaks off ends the probe, and is kept.
+ * False: the batch cannot go on. */
+static bool run_jobs(struct asking *a, json_t *words, json_t *jobs)
 {
     if (!words)
         return false;
-    snprintf(a->run, sizeof a->run, "%s-%04u", tc_json_string(a->job->hints, "name"),
-             (unsigned)tc_json_integer(a->outcome, "runs") + 1);
+    tc_map_name_run(a->key, a->outcome, a->run);
     a->has_news = false;
     const struct tc_job_run run = tc_probe_run(a->job, words, a->run, a->outcome);
-    if (!read_tables(a, run.result, jobs) && must_work && (!a->has_news || run.error[0]))
+    if (!read_tables(a, run.result, jobs) && (!a->has_news || run.error[0]))
         tc_probe_fail_run(a->job, &run, a->run, a->outcome);
     json_decref(run.result);
     if (tc_job_is_stopped())
@@ -187,10 +178,16 @@ static bool run_jobs(struct asking *a, json_t *words, json_t *jobs, bool must_wo
     return !tc_job_is_stopped() && !tc_json_has(a->outcome, "ended");
 }
 
-static bool run_attack(struct asking *a, json_t *item, uint32_t try, bool must_work)
+/* Runs the attack of one cell. The next try goes on with what this one has learned, unless that has led to an answer.
+ */
+static bool run_attack(struct asking *a, json_t *item, uint32_t try)
 {
     json_auto_t *jobs = json_pack("[O]", item);
-    return run_jobs(a, write_attack(a, item, try), jobs, must_work);
+    json_object_clear(a->type.reports);
+    const bool can_go_on = run_jobs(a, write_attack(a, item, try), jobs);
+    if (tc_map_get(a->type.reports, item))
+        json_object_del(item, "memory");
+    return can_go_on;
 }
 
 /* ---- stages ---- */
@@ -198,13 +195,12 @@ static bool run_attack(struct asking *a, json_t *item, uint32_t try, bool must_w
 static json_t *make_plan(const struct asking *a, const json_t *jobs)
 {
     const bool updates = tc_json_true(a->map, "updates");
-    json_t *chosen = json_array(), *job;
-    size_t i, cells = 0;
-    json_array_foreach(jobs, i, job)
-    {
+    json_t *chosen = json_array();
+    size_t cells = 0;
+    TC_JSON_EACH (job, jobs) {
         tc_json_set(job, "is_thorough", json_boolean(updates || a->type.stage != TC_MAP_FIRST));
         cells += json_object_size(json_object_get(job, "expected"));
-        if (i == 0 || cells <= CELLS_MAX)
+        if (job_at == 0 || cells <= CELLS_MAX)
             json_array_append(chosen, job);
     }
     return json_pack("{s:s, s:b, s:b, s:o}", "scene", a->scene, "updates", updates || a->type.allows_fixes, "rewrites",
@@ -214,14 +210,14 @@ static json_t *make_plan(const struct asking *a, const json_t *jobs)
 /* Makes runs until each job is complete or given up. Without jobs, it makes a survey. */
 static bool do_jobs(struct asking *a, json_t *jobs)
 {
-    char name[64], path[TC_SUBPATH_MAX];
+    char name[TC_NAME_MAX + sizeof ".lua"], path[TC_SUBPATH_MAX];
     uint32_t idle = 0;
     do {
         const int64_t runs = tc_json_integer(a->job->tests, "earlier_runs") + tc_json_integer(a->outcome, "runs");
-        snprintf(name, sizeof name, "%s-%04u.lua", tc_json_string(a->job->hints, "name"),
-                 (unsigned)tc_json_integer(a->outcome, "runs") + 1);
+        tc_map_name_run(a->key, a->outcome, a->run);
+        snprintf(name, sizeof name, "%s.lua", a->run);
         snprintf(path, sizeof path, "%s/%s", a->job->dir, name);
-        const bool can_go_on = run_jobs(a, write_plan(a, name, make_plan(a, jobs), (uint64_t)runs + 1), jobs, true);
+        const bool can_go_on = run_jobs(a, write_plan(a, name, make_plan(a, jobs), (uint64_t)runs + 1), jobs);
         if (!tc_json_true(a->job->spec, "keeps_runs") && !tc_json_has(a->outcome, "ended"))
             (void)tc_files_remove(path, NULL);
         if (!can_go_on)
@@ -236,25 +232,26 @@ static bool do_jobs(struct asking *a, json_t *jobs)
     return true;
 }
 
-static struct asking begin_batch(const struct tc_job *job, const json_t *tests)
+/* `given` is as for tc_map_open_type. */
+static struct asking begin_batch(const struct tc_job *job, const json_t *tests, const json_t *given)
 {
-    const json_t *map = json_object_get(job->spec, "map");
     struct asking a = {.job = job,
-                       .map = map,
-                       .scene = tc_json_string(tests, "scene"),
-                       .type = tc_map_open_type(map, tests, job->hints),
-                       .outcome = json_pack("{s:{}}", "types")};
+                       .map = json_object_get(job->spec, "map"),
+                       .key = tc_json_string(tests, "key"),
+                       .scene = tc_json_string(given, "scene"),
+                       .type = tc_map_open_type(json_object_get(job->spec, "map"), given)};
+    a.outcome = json_pack("{s:s, s:b, s:{}}", "scene", a.scene, "is_base", tc_json_true(tests, "is_base"), "types");
     a.reports = json_pack("{s:O}", a.type.name, a.type.reports);
     return a;
 }
 
 json_t *tc_map_ask_scene(const struct tc_job *job, struct tc_error *err)
 {
-    struct asking a = begin_batch(job, job->tests);
+    struct asking a = begin_batch(job, job->tests, job->tests);
     const json_t *types = json_object_get(job->hints, "types");
     json_t *jobs = json_array();
-    for (size_t i = 0; i < json_array_size(types); i++) {
-        const struct tc_map_type type = tc_map_open_type(a.map, json_array_get(types, i), json_array_get(types, i));
+    TC_JSON_EACH (given, types) {
+        const struct tc_map_type type = tc_map_open_type(a.map, given);
         json_object_set(a.reports, type.name, type.reports);
         json_array_append_new(jobs, tc_map_plan_stage(&type));
     }
@@ -274,14 +271,6 @@ static void ask_again(struct asking *a)
     }
 }
 
-/* The next try goes on with what the latest run has learned, unless that has led to an answer. */
-static void prepare_try(struct asking *a, json_t *item)
-{
-    if (tc_map_get(a->type.reports, item))
-        json_object_del(item, "memory");
-    json_object_clear(a->type.reports);
-}
-
 /* Returns the try that has given the answer. */
 static uint32_t ask_cell(struct asking *a, const json_t *part)
 {
@@ -289,12 +278,12 @@ static uint32_t ask_cell(struct asking *a, const json_t *part)
     json_auto_t *item = json_deep_copy(part);
     json_t *cell = tc_map_get(a->type.cells, part);
     json_object_set(item, "before", json_object_get(cell, "before"));
-    for (uint32_t try = 1; try <= TRIES && run_attack(a, item, try, true); try++) {
+    for (uint32_t try = 1; try <= TRIES && run_attack(a, item, try); try++) {
         const bool is_settled = tc_map_settle_part(&a->type, part, is_base);
         const bool has_failed = !is_base && (tc_json_has(cell, "finding") || tc_json_is(cell, "status", "changed"));
         tc_probe_end_run(a->job, a->run, has_failed);
         tc_json_set_text(cell, "run", has_failed ? a->run : NULL);
-        prepare_try(a, item);
+        json_object_clear(a->type.reports);
         if (is_settled)
             return try;
     }
@@ -303,50 +292,42 @@ static uint32_t ask_cell(struct asking *a, const json_t *part)
 
 json_t *tc_map_ask_type(const struct tc_job *job, struct tc_error *err)
 {
-    struct asking a = begin_batch(job, job->tests);
+    struct asking a = begin_batch(job, job->tests, job->hints);
     const json_t *part = json_object_get(a.map, "part");
-    json_t *item;
-    size_t i;
     uint32_t try = 1;
     if (tc_json_has(part, "answer"))
         try = ask_cell(&a, part);
     else
         ask_again(&a);
     tc_map_close_type(&a.type, a.outcome);
-    if (tc_json_true(job->tests, "is_base"))
-        return a.outcome;
-    json_array_foreach(json_object_get(a.outcome, "cells"), i, item)
-    {
-        if (tc_json_is(item, "status", "changed"))
+    json_auto_t *items = json_copy(json_object_get(a.outcome, "cells"));
+    json_array_extend(items, json_object_get(a.outcome, "found"));
+    TC_JSON_EACH (item, tc_json_true(job->tests, "is_base") ? NULL : items)
+        if (tc_json_is(item, "status", "changed") || tc_json_has(item, "kind"))
             json_decref(write_attack(&a, item, try));
-    }
-    json_array_foreach(json_object_get(a.outcome, "found"), i, item)
-    {
-        json_decref(write_attack(&a, item, try));
-    }
     return a.outcome;
 }
 
-/* ---- a finding ---- */
+/* ---- triage ---- */
 
-static bool is_repeated(const json_t *report, const json_t *finding)
+static json_t *run_attempt(const struct tc_attempt *attempt, struct tc_error *err)
 {
-    return json_equal(json_object_get(report, "finding"), json_object_get(finding, "kind")) &&
-           tc_json_true(report, "tolerated") >= tc_json_true(finding, "tolerated") &&
-           tc_json_is(report, "id", tc_json_string(finding, "id"));
+    static json_t *finding; /* with the memory of the earlier tries */
+    static uint32_t tries;
+    if (!finding)
+        finding = json_deep_copy(tc_probe_get_last(attempt->attack, "parts"));
+    struct asking a = begin_batch(attempt->job, attempt->job->spec, finding);
+    tc_json_set(a.outcome, "runs", json_integer(tries));
+    const json_t *report = run_attack(&a, finding, ++tries) ? tc_map_get(a.type.reports, finding) : NULL;
+    const bool has_shown = tc_json_is(report, "finding", tc_json_string(finding, "kind")) &&
+                           tc_json_true(report, "tolerated") >= tc_json_true(finding, "tolerated") &&
+                           tc_json_is(report, "id", tc_json_string(finding, "id"));
+    if (!tc_json_has(a.outcome, "ended"))
+        tc_probe_end_run(a.job, a.run, has_shown);
+    tc_json_set_text(a.outcome, "run", has_shown ? a.run : NULL);
+    json_object_set(a.outcome, "attack_command", json_object_get(finding, "attack_command"));
+    json_object_del(a.outcome, "types"); /* the rounds do not wait for a triage */
+    return tc_probe_end_attempt(attempt, a.outcome, has_shown, err);
 }
 
-json_t *tc_map_repeat_finding(const struct tc_job *job, struct tc_error *err)
-{
-    json_t *finding = json_object_get(job->hints, "finding");
-    struct asking a = begin_batch(job, finding);
-    for (uint32_t try = 1; try <= TRIES && run_attack(&a, finding, try, false); try++) {
-        const bool has_shown = is_repeated(tc_map_get(a.type.reports, finding), finding);
-        tc_probe_end_run(job, a.run, has_shown);
-        if (has_shown)
-            return json_pack("{s:I, s:b, s:s, s:O}", "runs", (json_int_t)try, "repeated", true, "kept", a.run,
-                             "attack_command", json_object_get(finding, "attack_command"));
-        prepare_try(&a, finding);
-    }
-    return a.outcome;
-}
+const struct tc_attack_kind tc_map_finding_kind = {.name = "reaction", .counts = {.tries = TRIES}, .run = run_attempt};

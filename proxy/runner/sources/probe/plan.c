@@ -6,15 +6,11 @@
 #include "lua/host/api/probe.h"
 #include "lua/host/config/protocol_file.h"
 #include "proxy/base/names.h"
-#include "proxy/base/words.h"
 #include "proxy/run/repeat.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* By the tags of a probe. */
-enum cost { COST_QUICK = 0, COST_USUAL, COST_SLOW, COSTS };
 
 struct planning {
     const struct tc_probe_choice *choice;
@@ -24,7 +20,6 @@ struct planning {
     bool lacks_rules; /* a probe of the library was left out for that reason */
     json_t *questions, *notes;
     json_t *operands; /* by the names of the probes that were added */
-    json_t *by_cost;  /* the names of the library's probes, in an array for each cost */
     json_t *names;    /* as keys, NAME and PROBE/NAME of each question, even if it is not wanted */
     struct tc_error *err;
 };
@@ -83,7 +78,7 @@ static int add_script(struct planning *p, struct tc_script *script, const char *
     struct tc_question *questions = NULL;
     uint32_t count = 0;
     if (lacks) {
-        tc_probe_note(p->notes, "probe %s was left out: it needs %s", info->name, lacks);
+        json_array_append_new(p->notes, json_sprintf("probe %s was left out: it needs %s", info->name, lacks));
         return 0;
     }
     if (tc_json_has(p->operands, info->name))
@@ -129,38 +124,23 @@ static int add_probe(struct planning *p, const char *operand)
     return tc_error_set(p->err, TC_EUSAGE, "%s", text);
 }
 
-static enum cost get_cost(const struct tc_script_info *info)
+static void list_library_probe(void *by_cost, const struct tc_script_info *info)
 {
-    for (uint32_t i = 0; i < info->tag_count; i++) {
-        if (strcmp(info->tags[i], "quick") == 0)
-            return COST_QUICK;
-        if (strcmp(info->tags[i], "slow") == 0)
-            return COST_SLOW;
-    }
-    return COST_USUAL;
+    size_t cost = 1;
+    for (uint32_t i = 0; cost == 1 && i < info->tag_count; i++)
+        cost = 1 + (strcmp(info->tags[i], "slow") == 0) - (strcmp(info->tags[i], "quick") == 0);
+    json_array_append_new(json_array_get(by_cost, cost), tc_json_text(info->name));
 }
 
-static void list_library_probe(void *self, const struct tc_script_info *info)
+/* The names of the library's probes, which the caller releases. NULL: they cannot be read. */
+static json_t *list_library(const char *lua_dir)
 {
-    const struct planning *p = self;
-    json_array_append_new(json_array_get(p->by_cost, get_cost(info)), tc_json_text(info->name));
-}
-
-static int add_library_probes(struct planning *p)
-{
-    int status = 0;
-    p->by_cost = json_pack("[[],[],[]]");
-    if (!p->by_cost || tc_script_each(p->choice->lua_dir, "probes", list_library_probe, p) < 0)
-        status =
-            tc_error_set(p->err, TC_EUSAGE, "cannot read %s/probes; --lua-dir must be the directory of the library",
-                         p->choice->lua_dir);
-    for (size_t cost = 0; cost < COSTS; cost++) {
-        const json_t *names = json_array_get(p->by_cost, cost);
-        for (size_t i = 0; status == 0 && i < json_array_size(names); i++)
-            status = add_probe(p, json_string_value(json_array_get(names, i)));
-    }
-    json_decref(p->by_cost);
-    return status;
+    json_auto_t *by_cost = json_pack("[[],[],[]]");
+    json_t *names =
+        by_cost && tc_script_each(lua_dir, "probes", list_library_probe, by_cost) >= 0 ? json_array() : NULL;
+    for (size_t cost = 0; cost < json_array_size(by_cost); cost++)
+        json_array_extend(names, json_array_get(by_cost, cost));
+    return names;
 }
 
 /* A waiver may also name an oracle, a rule or a check, and a suite gives the same ones to all its cases. An unknown
@@ -169,11 +149,9 @@ static int check_waivers(const struct planning *p)
 {
     for (const char *word = p->choice->waived; *word; word += strcspn(word, ","), word += *word == ',') {
         char name[2 * TC_NAME_MAX + 1];
-        const char *question;
-        const json_t *ignored;
+
         snprintf(name, sizeof name, "%.*s", (int)strcspn(word, ","), word);
-        json_object_foreach(p->names, question, ignored)
-        {
+        TC_JSON_KEYS (question, p->names) {
             if (tc_is_misspelling(name, question) && !json_object_get(p->names, name))
                 return tc_error_set(p->err, TC_EUSAGE, "--waive: there is no question '%s'; did you mean '%s'?", name,
                                     question);
@@ -198,9 +176,13 @@ int tc_probe_plan(const struct tc_probe_choice *choice, json_t *questions, json_
         return tc_error_set(err, TC_EUSAGE, "no protocol '%s'; 'turncoat list protocols' names them",
                             choice->scenario->cluster.protocol);
     tc_cluster_defaults(&p.cluster);
-    int status = p.has_names ? 0 : add_library_probes(&p);
-    for (size_t i = 0; status == 0 && i < json_array_size(choice->probes); i++)
-        status = add_probe(&p, json_string_value(json_array_get(choice->probes, i)));
+    json_auto_t *probes = p.has_names ? json_deep_copy(choice->probes) : list_library(choice->lua_dir);
+    if (!probes)
+        return tc_error_set(err, TC_EUSAGE, "cannot read %s/probes; --lua-dir must be the directory of the library",
+                            choice->lua_dir);
+    int status = 0;
+    for (size_t i = 0; status == 0 && i < json_array_size(probes); i++)
+        status = add_probe(&p, json_string_value(json_array_get(probes, i)));
     if (status == 0)
         status = check_waivers(&p);
     if (status == 0 && p.lacks_rules && (p.has_names || (json_object_size(operands) == 0 && !choice->has_map)))

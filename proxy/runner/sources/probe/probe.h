@@ -1,5 +1,5 @@
-/* The source of `turncoat probe`. It has two nested ones, which work side by side: the questions (questions.c) and the
- * map of reactions (map.h). All three have one spec, with these members beside those of cli/runner.h:
+/* The source of `turncoat probe`. Its questions (questions.c) and its map of reactions (map.h) work side by side, and
+ * its result is the sum of their outcomes. Its spec has these members beside those of cli/runner.h:
  *
  *   result        the members of the result that are known before the first run
  *   questions     as tc_probe_plan lists them
@@ -14,24 +14,58 @@
  *   restarts_unseen   a restarted replica is connected past turncoat until it has a new relay
  *   keeps_runs    also those without a finding
  *
- * The outcome of each batch, and the result of each source, may have these members:
+ * The tests of each batch have a `key`, which names it, and sorts its outcome. An outcome may have these members:
  *
- *   runs          how many were made
- *   ended, error, run   the exit code of what ends the probe early, its text, and the directory of that run
+ *   runs, run     how many were made, and the directory of one that was kept
+ *   ended, error  the exit code of what ends the probe early, and its text. A question's error has only the text
  *   unfit         why the probe does not fit the cluster, if a run was refused for that reason
  *   unrestored    what a run has left changed in a running cluster
- *   missing       why some tests were not made */
+ *   missing       why some tests were not made
+ *   answers, violations, notes   as of tc_probe_read_answers
+ *   cells, found, harm, accepted, tried   of the map */
 #ifndef TC_PROBE_H
 #define TC_PROBE_H
 
 #include "lua/host/config/scenario.h"
-#include "proxy/runner/work/source.h"
-#include "reports/result/questions.h"
+#include "proxy/base/words.h"
+#include "proxy/runner/triage/triage.h"
+#include "reports/result/probe.h"
 
 #define TC_PROBE_FILES_MAX 256
 #define TC_PROBE_LANE_MAX  18 /* questions in a run */
 
-extern const struct tc_test_source tc_probe_source, tc_questions_source;
+/* Lists of answers: those after which a cluster takes a further question, and those that are findings. */
+#define TC_ANSWERS_FIT    "refused,skipped"
+#define TC_ANSWERS_FAILED "accepted,stuck"
+
+static inline bool tc_answer_is(const json_t *item, const char *answers)
+{
+    return tc_list_has(answers, tc_json_string(item, "answer"));
+}
+
+/* The state of the source. */
+struct tc_probing {
+    json_t *outcomes;          /* by their keys; NULL: it has not begun */
+    json_t *shown;             /* has the ids of the findings that were printed as its keys */
+    json_t *questions, *lanes; /* of questions.c */
+    json_t *groups;            /* of map.c, like the rest */
+    uint32_t round, map_batches;
+    bool has_map_failed;
+};
+
+extern const struct tc_test_source tc_probe_source;
+
+/* ---- probe.c ---- */
+
+/* Adds the batch, which needs no name. With a `kind` it is a triage, and its tests lack the probe's spec. */
+void tc_probe_add(struct tc_campaign *campaign, const struct tc_attack_kind *kind, struct tc_test_batch batch);
+/* Keeps the outcome for the result, and makes its paths valid in the source's directory. Returns it, borrowed; it is
+ * made if the batch has none. The outcome of a triage is the run of its first candidate. */
+json_t *tc_probe_take(struct tc_campaign *campaign, const struct tc_batch_end *end);
+/* The outcomes so far, in the order of their keys. Released by the caller. */
+json_t *tc_probe_list_outcomes(const struct tc_campaign *campaign);
+/* Prints the headline of an item that fails the probe, unless it is known or was printed. Returns whether it did. */
+bool tc_probe_show(struct tc_campaign *campaign, const json_t *item);
 
 /* ---- plan.c: for the command ---- */
 
@@ -55,44 +89,42 @@ bool tc_probe_is_named(const json_t *question, const char *list);
 /* TC_EUSAGE if the value of this option, such a list, has a name that none of the questions has. */
 int tc_probe_check_names(const json_t *questions, const char *option, const char *list, struct tc_error *err);
 
+/* ---- questions.c and question_run.c ---- */
+
+void tc_questions_begin(struct tc_campaign *campaign);
+/* The `questions` of the result. Released by the caller. */
+json_t *tc_questions_conclude(struct tc_campaign *campaign);
+/* Asks the questions with the indices `parts` in one run. Its answers and violations have the keys of the result. */
+tc_work_fn tc_probe_ask;
+/* Its attacks are such tests, and its runs are such outcomes. */
+extern const struct tc_attack_kind tc_question_kind;
+
 /* ---- answers.c: what a run of questions found ---- */
 
 /* Reads the directory of the run, and returns an object that the caller releases:
  *
- *   answers      in the order in which the questions were asked. All but the last are "refused" or "skipped". Three
- *                members are not for the result: `alone`, `hopeless` (the next questions would fail alike), and
- *                `doubted` (an experiment has come to its doubtful message)
- *   violations   those that no accepted or stuck question has, each id once. They have the members of a result's
- *                findings, and `begun`, the number of questions until then. Those that --waive sets aside are `waived`
+ *   answers      in the order in which the questions were asked. All but the last are fit. Three members are not for
+ *                the result: `alone`, `hopeless` (the next questions would fail alike), and `doubted` (an experiment
+ *                has come to its doubtful message)
+ *   violations   each id once. They have the members of a result's findings, and `begun`, the number of questions until
+ *                then. Those that --waive sets aside are `waived`. One that the last answer has, too, has the `role`
+ *                "explanation", and is no finding of its own
  *   notes        what casts doubt on the run
  *
  * A correct replica's crash makes the question of that time stuck, or open if its experiment had sent nothing doubtful
  * yet. Halts during a question are no findings, since probes withhold messages. A question that an error ended is an
  * error. */
 json_t *tc_probe_read_answers(const char *dir, const struct tc_job_run *run);
-/* Why the run ended, or "". Borrowed. */
-const char *tc_probe_get_error(const struct tc_job_run *run);
 /* Makes the answer an open one, with this reason and detail. */
-void tc_probe_leave_open(json_t *answer, enum tc_reason reason, const char *detail);
-/* Gives a question or a finding of the probe the members of a run's finding. */
-void tc_probe_set_violation(json_t *to, const json_t *finding);
-/* Moves an oracle's finding out of an answer. Released by the caller; empty if the answer had none. */
-json_t *tc_probe_take_violation(json_t *answer);
-/* Whether the list of questions or findings has a violation that says as much as this one: with the same id, and
- * unprovoked if this one is. */
-bool tc_probe_has_violation(const json_t *list, const json_t *finding);
+void tc_probe_leave_open(json_t *answer, const char *reason, const char *detail);
+/* A run's finding as a violation of the probe. Released by the caller. */
+json_t *tc_probe_make_violation(const json_t *finding);
+/* Whether the list has a violation that says as much as this one: with the same id, and unprovoked if this one is. */
+bool tc_probe_has_violation(const json_t *list, const json_t *violation);
 /* Copies the first line of a script's error, without the frame's own place if that of a probe follows it. */
 void tc_probe_shorten_error(const char *error, char text[static TC_ERROR_TEXT_MAX]);
 
-/* ---- question_run.c ---- */
-
-/* Asks the questions with the indices `tests` in one run. Its outcome is that of tc_probe_read_answers, where answers
- * and violations are complete members of the result, and with `kept`, the run's directory unless that was deleted. */
-tc_work_fn tc_probe_ask;
-/* The parts of its attacks are such indices, and its runs are such outcomes. */
-extern const struct tc_attack_kind tc_question_kind;
-
-/* ---- runs.c: what questions and the map share. The `name` of a run is its directory below that of the probe ---- */
+/* ---- runs.c: in a worker. The `name` of a run is its directory below that of the probe ---- */
 
 enum tc_probe_run { TC_PROBE_RUN_QUESTIONS, TC_PROBE_RUN_MAP, TC_PROBE_RUN_WALK };
 
@@ -100,21 +132,22 @@ enum tc_probe_run { TC_PROBE_RUN_QUESTIONS, TC_PROBE_RUN_MAP, TC_PROBE_RUN_WALK 
 json_t *tc_probe_make_words(const json_t *spec, enum tc_probe_run kind, const char *attack);
 /* Makes the run, and counts it in the outcome. Takes over the words. The caller releases the run's result. */
 struct tc_job_run tc_probe_run(const struct tc_job *job, json_t *words, const char *name, json_t *outcome);
+/* The observations of a run that have a table, or say that a process has ended. Released by the caller. */
+json_t *tc_probe_read_notes(const char *dir);
+/* Why the run ended. Borrowed. */
+const char *tc_probe_get_error(const struct tc_job_run *run, const char *otherwise);
 /* Makes the outcome end the probe, because this run gave no answer. It does nothing if the job was stopped. */
 void tc_probe_fail_run(const struct tc_job *job, const struct tc_job_run *run, const char *name, json_t *outcome);
 /* Makes the pages of a run that has a finding, and deletes another one. With `keeps_runs`, all get pages. */
 void tc_probe_end_run(const struct tc_job *job, const char *name, bool has_finding);
-
+/* Makes an outcome the run of a triage, or releases it and returns NULL after an error or a stop. */
+json_t *tc_probe_end_attempt(const struct tc_attempt *attempt, json_t *outcome, bool has_shown, struct tc_error *err);
 /* Sets `ended` and `error`, unless an earlier cause has done so. */
 void tc_probe_end_early(json_t *outcome, int exit_code, const char *why);
-/* Adds the common members of a batch's outcome to the source's result, and stops the source if they end the probe. */
-void tc_probe_take_end(struct tc_campaign *campaign, const struct tc_batch_end *end, json_t *result);
-/* Makes `run` and `attack` of a question, cell or finding from the directory `dir` relative to that of the source, and
- * completes its `repeat`. */
-void tc_probe_locate(const struct tc_campaign *campaign, const char *dir, json_t *item);
-/* Prints the headline of such an item, unless it is waived or known, or its id is a key of `shown`. */
-void tc_probe_show_found(struct tc_campaign *campaign, const json_t *item, json_t *shown);
-/* Appends a text to the list unless it is there already. */
-void tc_probe_note(json_t *notes, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+static inline json_t *tc_probe_get_last(const json_t *object, const char *list)
+{
+    return json_array_get(json_object_get(object, list), json_array_size(json_object_get(object, list)) - 1);
+}
 
 #endif

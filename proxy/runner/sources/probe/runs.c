@@ -1,20 +1,15 @@
-/* What the sources of a probe have in common: how a worker makes a run, and how its outcome is taken. */
+/* How a worker makes a run of a probe. */
 #include "probe.h"
 
-#include "proxy/base/shell.h"
-#include "proxy/run/repeat.h"
+#include "proxy/base/names.h"
 #include "reports/out.h"
 #include "reports/page/html_links.h"
 #include "reports/page/report.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define INCONCLUSIVE 3
-#define OWN_COMMAND  "turncoat probe "
-
-/* ---- in a worker ---- */
 
 json_t *tc_probe_make_words(const json_t *spec, enum tc_probe_run kind, const char *attack)
 {
@@ -50,24 +45,48 @@ struct tc_job_run tc_probe_run(const struct tc_job *job, json_t *words, const ch
     return run;
 }
 
+/* Most lines are of other kinds, and are not parsed. */
+json_t *tc_probe_read_notes(const char *dir)
+{
+    char path[TC_SUBPATH_MAX], *line = NULL;
+    size_t size = 0;
+    json_t *notes = json_array();
+    snprintf(path, sizeof path, "%s/observations.jsonl", dir);
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return notes;
+    while (getline(&line, &size, file) > 0)
+        if (strstr(line, "\"table\":") || strstr(line, tc_observation_name(TC_OBS_NODE_EXIT)) ||
+            strstr(line, tc_observation_name(TC_OBS_PANICKED)) || strstr(line, tc_observation_name(TC_OBS_HALTED)))
+            json_array_append_new(notes, json_loads(line, 0, NULL));
+    free(line);
+    (void)fclose(file);
+    return notes;
+}
+
 void tc_probe_end_early(json_t *outcome, int exit_code, const char *why)
 {
-    if (tc_json_has(outcome, "ended"))
-        return;
-    tc_json_set(outcome, "ended", json_integer(exit_code));
-    tc_json_set(outcome, "error", tc_json_text(why));
+    if (!tc_json_has(outcome, "ended"))
+        json_object_update_new(outcome, json_pack("{s:i, s:o}", "ended", exit_code, "error", tc_json_text(why)));
+}
+
+/* The result has only the first line of an error, so the one that the run handed over comes first. */
+const char *tc_probe_get_error(const struct tc_job_run *run, const char *otherwise)
+{
+    const char *error = *run->error ? run->error : tc_json_string(run->result, "error");
+    error = *error ? error : tc_json_string(run->result, "sentence");
+    return *error ? error : otherwise;
 }
 
 void tc_probe_fail_run(const struct tc_job *job, const struct tc_job_run *run, const char *name, json_t *outcome)
 {
     TC_AUTO(tc_buf) unfit = {0};
     char dir[TC_SUBPATH_MAX];
-    const char *error = tc_probe_get_error(run);
     const int usual = run->result ? INCONCLUSIVE : tc_error_exit(TC_EINTERNAL);
     if (tc_job_is_stopped())
         return;
     tc_probe_end_early(outcome, run->exit_code > INCONCLUSIVE ? run->exit_code : usual,
-                       *error ? error : "a run ended before its first question");
+                       tc_probe_get_error(run, "a run ended before its first question"));
     tc_json_set(outcome, "run", tc_json_text(name));
     snprintf(dir, sizeof dir, "%s/%s", job->dir, name);
     if (tc_out_read(dir, TC_HTML_UNFIT_FILE, TC_ERROR_TEXT_MAX, &unfit, NULL) == 0)
@@ -84,79 +103,15 @@ void tc_probe_end_run(const struct tc_job *job, const char *name, bool has_findi
         (void)tc_files_remove(dir, NULL);
 }
 
-/* ---- in a source ---- */
-
-/* In a merge, `dir` is that of a shard. */
-static void relate_path(const struct tc_campaign *campaign, const char *dir, json_t *item, const char *key)
+json_t *tc_probe_end_attempt(const struct tc_attempt *attempt, json_t *outcome, bool has_shown, struct tc_error *err)
 {
-    TC_AUTO(tc_buf) path = {0};
-    char from[PATH_MAX], to[PATH_MAX];
-    if (!tc_json_has(item, key) || !realpath(campaign->dir, from) || !realpath(dir, to) || strcmp(from, to) == 0)
-        return;
-    size_t len = strlen(from);
-    for (; len > 0 && (strncmp(from, to, len) != 0 || to[len] != '/'); tc_buf_add(&path, "../"))
-        len = (size_t)((char *)memrchr(from, '/', len) - from);
-    tc_buf_format(&path, "%s/%s", to + len + 1, tc_json_string(item, key));
-    tc_json_set(item, key, tc_json_text(tc_buf_get(&path)));
-}
-
-void tc_probe_locate(const struct tc_campaign *campaign, const char *dir, json_t *item)
-{
-    char line[TC_SHELL_LINE_MAX], run[TC_SUBPATH_MAX];
-    /* The command of a walk is that of its run, which has named the environment. */
-    if (tc_json_has(item, "run") && strncmp(tc_json_string(item, "repeat"), OWN_COMMAND, strlen(OWN_COMMAND)) == 0) {
-        snprintf(line, sizeof line, "%s", tc_json_string(item, "repeat"));
-        snprintf(run, sizeof run, "%s/%s", dir, tc_json_string(item, "run"));
-        tc_repeat_name_environment(run, line, sizeof line);
-        tc_json_set(item, "repeat", tc_json_text(line));
+    if (tc_job_is_stopped() || tc_json_has(outcome, "ended")) {
+        tc_error_set(err, tc_job_is_stopped() ? TC_EINTERRUPTED : TC_EINTERNAL, "%s", tc_json_string(outcome, "error"));
+        json_decref(outcome);
+        return NULL;
     }
-    relate_path(campaign, dir, item, "run");
-    relate_path(campaign, dir, item, "attack");
-}
+    if (has_shown)
+        tc_json_set(outcome, "findings", json_pack("[O]", attempt->finding));
 
-void tc_probe_take_end(struct tc_campaign *campaign, const struct tc_batch_end *end, json_t *result)
-{
-    static const char *const kept[] = {"ended", "error", "run", "unfit", "unrestored", "missing"};
-    json_auto_t *news = end->outcome ? json_copy(end->outcome) : json_object();
-    const char *stop = tc_campaign_get_stop(campaign);
-    tc_json_set(result, "runs", json_integer(tc_json_integer(result, "runs") + tc_json_integer(news, "runs")));
-    if (end->state == TC_BATCH_FAILED)
-        tc_probe_end_early(news, tc_error_exit(end->error.code), end->error.text);
-    if (end->state == TC_BATCH_NOT_RUN)
-        tc_json_set(news, "missing", tc_json_text(end->error.text));
-    if (end->state == TC_BATCH_CUT)
-        tc_json_set(news, "missing", tc_json_text(stop ? stop : "a shard was stopped"));
-    relate_path(campaign, end->dir, news, "run");
-    for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
-        if (!*tc_json_string(result, kept[i]) && !tc_json_integer(result, kept[i]))
-            json_object_set(result, kept[i], json_object_get(news, kept[i]));
-    if (tc_json_has(news, "unrestored"))
-        tc_campaign_stop_all(campaign, "the running cluster was not restored");
-    else if (tc_json_has(news, "ended"))
-        tc_campaign_stop(campaign, "a run of the probe has failed");
-}
-
-void tc_probe_show_found(struct tc_campaign *campaign, const json_t *item, json_t *shown)
-{
-    TC_AUTO(tc_buf) id = {0}, headline = {0};
-    tc_probe_add_id(item, &id);
-    if (tc_json_true(item, "waived") || tc_probe_is_known(item) || json_object_get(shown, tc_buf_get(&id)))
-        return;
-    json_object_set(shown, tc_buf_get(&id), json_true());
-    tc_probe_add_headline(json_object_get(campaign->spec, "result"), item, &headline);
-    tc_campaign_show_found(campaign, tc_buf_get(&headline));
-}
-
-void tc_probe_note(json_t *notes, const char *format, ...)
-{
-    struct tc_buf text = {0};
-    va_list arguments;
-    va_start(arguments, format);
-    tc_buf_vformat(&text, format, arguments);
-    va_end(arguments);
-    json_auto_t *note = tc_json_take_text(&text);
-    for (size_t i = 0; i < json_array_size(notes); i++)
-        if (json_equal(json_array_get(notes, i), note))
-            return;
-    json_array_append(notes, note);
+    return outcome;
 }
