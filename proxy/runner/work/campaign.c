@@ -161,13 +161,13 @@ void tc_runner_end_work(struct tc_runner *runner, struct tc_runner_batch *batch,
     end_batch(runner, batch, state);
 }
 
-/* A merge takes what there is. A resumed command makes again what was cut or has failed. */
+/* A merge takes what there is. A resumed command makes again what was cut, has failed, or has an `error`. */
 static bool answer_from_ledger(struct tc_runner *runner, struct tc_runner_batch *batch)
 {
     json_t *line = json_object_get(runner->request->ledger->entries, batch->key);
     json_t *outcome = json_object_get(line, "outcome");
     const bool is_done = tc_json_is(line, "state", "done") && json_is_object(outcome);
-    if (!line || (runner->workers && !is_done))
+    if (!line || (runner->workers && (!is_done || *tc_json_string(outcome, "error"))))
         return false;
     const int64_t code = tc_json_integer(line, "code");
     if (code < 0 || !json_is_object(outcome))
