@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define RECOVERIES 4  /* the settings of lua/hunt/survey.lua */
+#define RECOVERIES 4  /* the settings of lua/hunt/field_scan.lua */
 #define POINT_STEP 32 /* the plot gets a point whenever the runs have grown by one in so many */
 #define RUN_FACTOR 30
 #define RUN_MIN_NS UINT64_C(30000000000)
