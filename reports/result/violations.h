@@ -11,27 +11,17 @@
  *   violations[]          one for each identity: `id`, `oracle`, `property`, `rule` (a cause, unless `has_rule`),
  *                         `text`, `because`, `last_words`, `preceded_by`, `known`, `without_attack`, `seed`,
  *                         `strategy`, `all` (a first) and `strategies` (a first by name).
- *                         Once examined: `cause` (see below), `traitors` (a list), `decisions`, `shrunk`, `minimal`,
- *                         `first_bad`, the pairs `confirmed`, `others`, `honest` and `live`, `live_why`, `stored`,
- *                         `faults` (its lines), `attack_command` and `dir`. `dir` is below the hunt's directory, but
- *                         in a merged result it is the whole path.
+ *                         Once examined: `cause` (tc_hunt_cause), `traitors` (a list), `decisions`, `shrunk`,
+ * `minimal`, `first_bad`, the pairs `confirmed`, `others`, `honest` and `live`, `live_why`, `stored`, `faults` (its
+ * lines), `attack_command` and `dir`. `dir` is below the hunt's directory, but in a merged result it is the whole path.
  *
  * The added texts are not escaped. */
 #ifndef TC_RESULT_VIOLATIONS_H
 #define TC_RESULT_VIOLATIONS_H
 
+#include "reports/findings/attribution.h"
 #include "reports/findings/found.h"
 
-enum tc_hunt_cause {
-    TC_HUNT_UNKNOWN = 0, /* not determined, because the hunt was interrupted */
-    TC_HUNT_NETWORK,     /* network faults and crashes are enough */
-    TC_HUNT_TRAITOR,     /* needs a Byzantine replica that signs */
-    TC_HUNT_FORGED,      /* needs messages with a forged or without a signature */
-    TC_HUNT_OUTSIDE      /* more than f faulty: outside of the model */
-};
-
-/* Adds "network alone suffices, without a traitor; shrunk from 9 faults to 2". */
-void tc_violation_add_cause(const json_t *violation, struct tc_buf *out);
 /* Adds "812 runs (9,744 an hour), 30,112 effective faults, 1,204 states". */
 void tc_hunt_add_effort(const json_t *result, struct tc_buf *out);
 /* Why a hunt without a violation proves nothing, as a clause; NULL if there is no such doubt. Static. */

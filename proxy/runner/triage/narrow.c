@@ -13,7 +13,6 @@
 #include "proxy/base/shell.h"
 #include "proxy/base/words.h"
 #include "proxy/run/confirm.h"
-#include "proxy/runner/sources/outcome.h"
 #include "proxy/worlds/virtual/warp.h"
 #include "reports/findings/known.h"
 #include "reports/page/report.h"
@@ -232,9 +231,11 @@ static void narrow_losses(struct narrowing *n, json_t *first)
 {
     const uint64_t real_ns = (uint64_t)tc_json_integer(n->result, "real_ns");
     json_auto_t *lost = tc_disk_select_changes(n->result), *files = json_object();
-    for (size_t i = 0; i < json_array_size(lost); i++)
-        json_array_append(tc_outcome_open(files, get_file(json_array_get(lost, i)), json_array),
-                          json_array_get(lost, i));
+    for (size_t i = 0; i < json_array_size(lost); i++) {
+        json_t *entry = json_array_get(lost, i);
+        if (json_array_append(json_object_get(files, get_file(entry)), entry) < 0)
+            json_object_set_new(files, get_file(entry), json_pack("[O]", entry));
+    }
     json_auto_t *needs = try_loss(n, NULL) ? json_array() : NULL;
     size_t tried = 1;
     void *at = json_object_iter(files);

@@ -7,7 +7,7 @@
 #include "proxy/base/net/loop.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/protocol/registry/registry.h"
-#include "reports/result/violations.h"
+#include "reports/findings/attribution.h"
 
 #include <stdio.h>
 #include <stdlib.h>
