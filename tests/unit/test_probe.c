@@ -192,14 +192,15 @@ static const char *choose_answer(char letter, bool is_later)
 {
     if (strchr("adD", letter))
         return "accepted";
-    if (strchr("stTk", letter) || (letter == 'S' && is_later))
+    if (strchr("stTkec", letter) || (letter == 'S' && is_later))
         return "stuck";
     return strchr("ih", letter) || (letter == 'I' && is_later) ? "inconclusive" : "refused";
 }
 
 /* Has a letter for each question: r, a, s and i as their words; S and I: stuck and inconclusive only after another
  * question; d and t: accepted and stuck by a doubtful message; D and T: also without it; h: open and hopeless; k: as t,
- * but its control run interrupts the probe; x: the cluster does not start. */
+ * but its control run interrupts the probe; x: the cluster does not start; e: as t, but that of its control run does
+ * not; c: as T, and a replica crashes. */
 static int fake_run(const json_t *words)
 {
     TC_AUTO(tc_buf) notes = {0};
@@ -210,14 +211,16 @@ static int fake_run(const json_t *words)
          at += *at == ',') {
         const long number = strtol(at, &at, 10);
         const char letter = letters[number - 1];
-        if (letter == 'x')
+        if (letter == 'x' || (letter == 'e' && number == control))
             return 69;
         if (letter == 'k' && number == control && kill(getppid(), SIGINT) == 0)
             while (!tc_job_is_stopped())
                 usleep(1000);
+        if (letter == 'c')
+            json_object_update_new(result, json_loads(VIOLATED(CRASH), 0, NULL));
         answer = number == control && strchr("dt", letter) ? "refused" : choose_answer(letter, notes.len > 0);
         tc_buf_format(&notes, QUESTION(1) "%s" ANSWERED(1, "%s", "%s"),
-                      strchr("dDtTk", letter) ? TABLE(1, "doubt", "") : "", answer,
+                      strchr("dDtTkec", letter) ? TABLE(1, "doubt", "") : "", answer,
                       letter == 'h' ? ",\"reason\":\"description\",\"hopeless\":true" : "");
     }
     struct tc_error err = {0};
@@ -317,6 +320,24 @@ static void test_a_finding_stands_only_if_its_control_run_lacks_it(void **state)
     assert_string_equal(get_member(result, 0, "answer"), "accepted");
     assert_int_equal(tc_json_integer(result, "runs"), 1);
     json_decref(result);
+}
+
+static void test_a_crash_stands_although_its_control_run_has_it_too(void **state)
+{
+    make_plan("rcr");
+    json_auto_t *result = ask(1, true);
+    assert_string_equal(join(json_object_get(result, "questions"), "answer"), "refused inconclusive refused");
+    assert_string_equal(join(json_object_get(result, "findings"), "id"), "crashes/x");
+    assert_string_equal(join(json_object_get(result, "findings"), "repeat"), "turncoat probe p --ask b --seed 1");
+}
+
+static void test_a_control_run_that_cannot_start_ends_the_probe(void **state)
+{
+    make_plan("er");
+    json_auto_t *result = ask(1, true);
+    assert_string_equal(join(json_object_get(result, "questions"), "answer"), "stuck not asked");
+    assert_true(tc_json_true(json_array_get(json_object_get(result, "questions"), 0), "unconfirmed"));
+    assert_int_equal(tc_json_integer(result, "ended"), 70);
 }
 
 static void test_a_known_finding_is_not_examined(void **state)
@@ -493,6 +514,8 @@ int main(void)
         cmocka_unit_test(test_shards_keep_dependent_questions_together),
         cmocka_unit_test(test_stuck_and_open_questions_are_asked_again_on_a_fresh_cluster),
         cmocka_unit_test(test_a_finding_stands_only_if_its_control_run_lacks_it),
+        cmocka_unit_test(test_a_crash_stands_although_its_control_run_has_it_too),
+        cmocka_unit_test(test_a_control_run_that_cannot_start_ends_the_probe),
         cmocka_unit_test(test_a_hopeless_question_ends_its_lane_with_its_reason),
         cmocka_unit_test(test_a_question_waits_for_the_one_that_it_depends_on),
         cmocka_unit_test(test_a_running_cluster_is_not_asked_after_a_finding),

@@ -93,9 +93,8 @@ static void settle_span(struct span *span, const char *error)
     const bool is_early = span->is_staged && tc_json_ns(span->crash, "t") < span->doubt_ns;
     char detail[400];
     json_t *answer = span->answer = json_object();
-    tc_json_share(
-        answer, span->table,
-        "answer replica view sequence detail reason variant gap alone hopeless evidence evidence_heads advice");
+    tc_json_share(answer, span->table, "answer replica view sequence detail reason variant gap advice");
+    tc_json_share(answer, span->table, "alone hopeless evidence evidence_heads");
     if (!tc_json_has(answer, "answer"))
         tc_json_set_text(answer, "answer", "error");
     if (!span->table)

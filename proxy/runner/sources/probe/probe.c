@@ -107,9 +107,7 @@ bool tc_probe_show(struct tc_campaign *campaign, const json_t *item)
 
 /* ---- the result ---- */
 
-/* Joins the lists and adds up the counts of all outcomes. Of several errors, it takes the first. Released by the
- * caller.
- */
+/* Joins the lists and adds up the counts of all outcomes, and takes the first error. Released by the caller. */
 static json_t *sum_outcomes(const json_t *outcomes)
 {
     json_t *sum = json_object();
