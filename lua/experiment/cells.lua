@@ -105,6 +105,9 @@ local function make_lie(state, step, lie, moment, detail)
     local is_left_out = state.is_slow and lie ~= lies[1]
     cell.pairs = is_left_out and {} or { pair(state.name, lie.name), pair(lie.name, moment.name) }
     if not state.is_slow and not moment.restarts then table.insert(cell.pairs, pair(state.name, moment.name)) end
+    if state.name == "steady" and moment.replaces then -- other states may lose the lie, or decide without it
+      table.insert(cell.pairs, pair(state.name, lie.name .. " " .. moment.name))
+    end
   elseif detail then
     cell.pairs = { is_first and detail.is_brief and state.name == "steady" and disturbance or nil }
   elseif lie == lies[1] and is_first and needs_own_cell(step) or lie.needs_quorum and moment.replaces then
@@ -239,6 +242,7 @@ function cells.make_offer(c, cell, seconds)
   return {
     name = cell.given or cell.name .. (is_guessed and "" or " as " .. role),
     is_survey = not cell.step or nil,
+    is_spread = cell.incident and cell.incident.family == "a stop" or nil,
     pairs = cell.pairs,
     seconds = seconds + estimate_seconds(c, cell),
     group = cell.state.name,

@@ -93,11 +93,26 @@ static void cover_pairs(json_t *queue, const json_t *candidates, json_t *pairs)
     }
 }
 
-/* Each cell comes behind the earlier ones that would spoil a cluster alike. */
+/* Each cell comes behind the earlier ones that would spoil a cluster alike. The spread ones come at equal distances. */
+static json_t *order_cells(const json_t *chosen)
+{
+    json_auto_t *groups = json_object(), *spread = json_array();
+    json_t *ordered = json_array();
+    TC_JSON_EACH (cell, chosen) {
+        const bool is_spread = tc_json_true(cell, "is_spread");
+        json_array_append(is_spread ? spread : tc_outcome_open(groups, get_like(cell, "stuck"), json_array), cell);
+    }
+    TC_JSON_KEYS (like, groups)
+        json_array_extend(ordered, json_object_get(groups, like));
+    const size_t grouped = json_array_size(ordered), count = json_array_size(spread);
+    for (size_t i = 0; i < count; i++)
+        json_array_insert(ordered, grouped * (i + 1) / count + i, json_array_get(spread, i));
+    return ordered;
+}
+
 static json_t *choose_cells(const struct tc_cells_plan *plan)
 {
-    json_auto_t *chosen = json_array(), *others = json_array(), *pairs = json_object(), *groups = json_object();
-    json_t *grouped = json_array();
+    json_auto_t *chosen = json_array(), *others = json_array(), *pairs = json_object();
     TC_JSON_KEYS (name, plan->cells) {
         json_t *cell = json_object_get(plan->cells, name);
         if (tc_json_true(cell, "is_survey"))
@@ -106,11 +121,7 @@ static json_t *choose_cells(const struct tc_cells_plan *plan)
         mark_pairs(pairs, cell, json_true());
     }
     cover_pairs(chosen, others, pairs);
-    TC_JSON_EACH (cell, chosen)
-        json_array_append(tc_outcome_open(groups, get_like(cell, "stuck"), json_array), cell);
-    TC_JSON_KEYS (like, groups)
-        json_array_extend(grouped, json_object_get(groups, like));
-    return grouped;
+    return order_cells(chosen);
 }
 
 /* ---- cutting ---- */
