@@ -8,10 +8,13 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #define LIE 9 /* the part that needs a traitor */
+
+static int modes[2]; /* a pipe; if it is open, each run writes its mode to it */
 
 static bool has_part(const json_t *attack, json_int_t part)
 {
@@ -43,6 +46,8 @@ static json_t *run_attack(const struct tc_attempt *attempt, struct tc_error *err
         tc_error_set(err, TC_EIO, "no cluster");
         return NULL;
     }
+    if (modes[1] > 0 && attempt->mode <= TC_ATTEMPT_STORED)
+        assert_int_equal(write(modes[1], attempt->mode == TC_ATTEMPT_STORED ? "s" : "l", 1), 1);
     json_t *findings = json_array();
     if ((is_lucky || has_all(attack, json_object_get(spec, "needs"))) &&
         (!is_honest || tc_json_true(spec, "needs_no_traitor")))
@@ -80,6 +85,7 @@ static struct tc_attack_kind kind = {
 
 static void take_result(struct tc_campaign *campaign, const struct tc_batch_end *end)
 {
+    json_decref(*(json_t **)campaign->state);
     *(json_t **)campaign->state = json_incref(end->outcome);
 }
 
@@ -90,8 +96,11 @@ static json_t *advance(struct tc_campaign *campaign)
         return result;
     if (tc_json_true(campaign->spec, "is_stopped"))
         tc_campaign_stop(campaign, "the test has stopped it");
-    const struct tc_test_batch batch = {.name = "fork", .tests = json_deep_copy(campaign->spec), .take = take_result};
-    tc_triage_add(campaign, &kind, batch);
+    for (int i = 0; i < 1 + tc_json_true(campaign->spec, "has_two"); i++) {
+        json_t *spec = json_deep_copy(campaign->spec);
+        tc_triage_add(campaign, &kind,
+                      (struct tc_test_batch){.name = i ? "second" : "first", .tests = spec, .take = take_result});
+    }
     return NULL;
 }
 
@@ -212,6 +221,19 @@ static void only_a_quick_kind_goes_on_after_a_stop(void **state)
     kind.is_quick = false;
 }
 
+static void a_finding_is_stored_before_the_next_is_examined(void **state)
+{
+    char order[16] = "";
+    assert_int_equal(pipe(modes), 0);
+    expect("{'needs': [9], 'has_two': true, 'counts': {'shrink_runs': 0, 'controls': 0, 'seeds': 0}}",
+           "{'stored': true}");
+    assert_true(read(modes[0], order, sizeof order - 1) > 0);
+    close(modes[0]);
+    close(modes[1]);
+    modes[1] = 0;
+    assert_string_equal(order, "lsls");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -224,6 +246,7 @@ int main(void)
         cmocka_unit_test(other_findings_keep_their_shortest_attack),
         cmocka_unit_test(limits_and_errors_keep_the_best_so_far),
         cmocka_unit_test(only_a_quick_kind_goes_on_after_a_stop),
+        cmocka_unit_test(a_finding_is_stored_before_the_next_is_examined),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,7 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define KINDS_MAX 16
+#define KINDS_MAX  16
+#define STORE_RANK INT32_MIN /* a stored run is short, and must not wait for the examinations of other findings */
 
 struct triage {
     enum { EXAMINE, STORE, LIVE, END } stage;
@@ -135,8 +136,9 @@ static json_t *advance(struct tc_campaign *campaign)
                       .name = "examine", .take = take_examined, .is_closing = is_quick && counts.shrink_runs == 0});
     } else if (t->stage == STORE && counts.stores > 0 && is_shown && !tc_json_has(t->result, "error")) {
         t->stage = LIVE;
-        add_batch(campaign, json_pack("{s:i, s:i}", "mode", TC_ATTEMPT_STORED, "tries", (int)counts.tries),
-                  (struct tc_test_batch){.name = "store", .take = take_stored, .is_closing = is_quick});
+        add_batch(
+            campaign, json_pack("{s:i, s:i}", "mode", TC_ATTEMPT_STORED, "tries", (int)counts.tries),
+            (struct tc_test_batch){.name = "store", .take = take_stored, .rank = STORE_RANK, .is_closing = is_quick});
     } else if (t->stage == LIVE && counts.live > 0 && tc_json_has(t->result, "stored") &&
                !tc_json_true(t->result, "cut")) {
         t->stage = END;
