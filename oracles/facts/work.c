@@ -59,7 +59,7 @@ static const struct {
     [BLOCK] = {TC_WORK_DUE, "a block is due"},
     [ACTIVE] = {TC_WORK_DUE, "there is work to decide"},
     [INACTIVE] = {TC_WORK_NONE, "there was nothing to decide (create_empty_blocks is off, and no transactions came)"},
-    [NO_REQUEST] = {TC_WORK_NONE, "no client sent a request"},
+    [NO_REQUEST] = {TC_WORK_NONE, "no request of a client was seen waiting"},
     [DECLARED] = {TC_WORK_DUE, "decisions are due even without requests"},
     [BY_ITSELF] = {TC_WORK_DUE, "the replicas had been deciding steadily without any client"},
     [REQUESTS] = {TC_WORK_DUE, NULL},
