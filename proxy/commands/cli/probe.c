@@ -12,6 +12,7 @@
 #include "proxy/run/repeat.h"
 #include "proxy/runner/sources/probe/map.h"
 #include "proxy/runner/sources/probe/map_file.h"
+#include "proxy/runner/work/plain.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -181,9 +182,7 @@ static int load_tests(const struct tc_arguments *a, struct parts *p, struct tc_e
 static int hash_files(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
 {
     const json_t *questions = json_object_get(p->spec, "questions");
-    char *base = json_dumps(json_object_get(json_object_get(p->spec, "map"), "base"), JSON_COMPACT);
-    uint64_t hash = tc_random_mix_text(0, base ? base : "");
-    free(base);
+    uint64_t hash = tc_plain_hash(json_object_get(json_object_get(p->spec, "map"), "base"));
     for (size_t i = 0; i < json_array_size(questions); i++) {
         uint64_t of_probe = 0;
         const char *path = tc_json_string(json_array_get(questions, i), "path");

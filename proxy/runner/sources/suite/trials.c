@@ -6,8 +6,8 @@
 #include "suite.h"
 
 #include "proxy/base/files/files.h"
-#include "proxy/base/random.h"
 #include "proxy/base/worlds.h"
+#include "proxy/runner/work/plain.h"
 #include "reports/page/report.h"
 
 #include <inttypes.h>
@@ -66,10 +66,7 @@ static uint32_t hash_attack(const json_t *file)
 {
     json_auto_t *attack = json_pack("[O? O? O? O?]", json_object_get(file, "command"), json_object_get(file, "script"),
                                     json_object_get(file, "cluster"), json_object_get(file, "world"));
-    char *text = json_dumps(attack, JSON_COMPACT);
-    const uint64_t hash = tc_random_mix_text(0, text ? text : "");
-    free(text);
-    return (uint32_t)hash;
+    return (uint32_t)tc_plain_hash(attack);
 }
 
 /* A committed finding begins with the seed that showed it. A new one is measured without that seed, which would make
