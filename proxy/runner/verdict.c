@@ -21,6 +21,17 @@ void tc_parts_add_error(struct tc_parts *parts, int exit_code)
         parts->error_exit = exit_code;
 }
 
+void tc_parts_add_exit(struct tc_parts *parts, int exit_code)
+{
+    enum tc_part_status status = TC_PART_HELD;
+    while (status < TC_PART_STATUS_COUNT && statuses[status].exit_code != exit_code)
+        status++;
+    if (status == TC_PART_STATUS_COUNT || status == TC_PART_ERROR)
+        tc_parts_add_error(parts, exit_code);
+    else
+        tc_parts_add(parts, status, false, 1);
+}
+
 enum tc_part_status tc_parts_judge(const struct tc_parts *parts)
 {
     for (enum tc_part_status status = TC_PART_STATUS_COUNT - 1; status > TC_PART_HELD; status--)

@@ -37,6 +37,9 @@ void tc_parts_add(struct tc_parts *parts, enum tc_part_status status, bool is_na
 /* Adds a part that an error ended. `exit_code` is that of tc_error_exit; a verdict's code counts as 70. */
 void tc_parts_add_error(struct tc_parts *parts, int exit_code);
 
+/* Adds a part that is a command of its own, and has ended with this exit code. */
+void tc_parts_add_exit(struct tc_parts *parts, int exit_code);
+
 /* The heaviest status that is not excused. If there is none, but no part was checked to its end, it is TC_PART_OPEN,
  * since nothing has been shown. */
 enum tc_part_status tc_parts_judge(const struct tc_parts *parts);

@@ -71,6 +71,17 @@ static void names_excuse_no_error_and_prove_nothing(void **state)
     assert_int_equal(judge_parts((struct part[]){{TC_PART_ERROR, false}, {TC_PART_VIOLATED, false}}, 2), 1);
 }
 
+static void exit_codes_weigh_like_their_parts(void **state)
+{
+    static const int by_weight[] = {0, 77, 3, 2, 64, 1, 130};
+    struct tc_parts parts = {0};
+    for (size_t i = 0; i < sizeof by_weight / sizeof *by_weight; i++) {
+        tc_parts_add_exit(&parts, by_weight[i]);
+        tc_parts_add_exit(&parts, by_weight[i / 2]);
+        assert_int_equal(tc_parts_exit_code(&parts), by_weight[i]);
+    }
+}
+
 static void any_other_verdict_of_a_run_fails_a_gate(void **state)
 {
     for (int i = 0; i < RESULTS; i++) {
@@ -142,6 +153,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_other_outcome_of_a_part_fails),
         cmocka_unit_test(names_excuse_no_error_and_prove_nothing),
+        cmocka_unit_test(exit_codes_weigh_like_their_parts),
         cmocka_unit_test(any_other_verdict_of_a_run_fails_a_gate),
         cmocka_unit_test(any_other_answer_fails_a_probe),
         cmocka_unit_test(a_finding_covers_only_runs_with_its_faults),

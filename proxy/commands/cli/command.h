@@ -106,9 +106,6 @@ int tc_command_select_world(const struct tc_arguments *arguments, const struct t
  * these are too many. */
 int tc_command_add_setup(struct tc_arguments *arguments, struct tc_error *err);
 
-/* The worse of two exit codes: 130 (interrupted) is the worst, then 1 (violated), then the greater one. */
-int tc_command_worse_exit(int one, int other);
-
 /* Continues in a child process, which ends in an orderly way when this one is killed. This one passes on signals and
  * the exit code, and does not return. */
 void tc_command_survive(void);

@@ -3,6 +3,7 @@
 #include "runner.h"
 
 #include "proxy/base/files/files.h"
+#include "proxy/runner/verdict.h"
 #include "proxy/runner/work/runner.h"
 #include "reports/page/report.h"
 #include "reports/result/result.h"
@@ -167,7 +168,8 @@ static int report_results(const struct tc_arguments *a, const struct shards *s, 
 {
     static const char *shards[SHARDS_MAX];
     size_t count = 0;
-    int status = 0, worst = 0;
+    struct tc_parts parts = {0};
+    int status = 0;
     for (size_t i = 0; status >= 0 && i < s->count; i++) {
         const char *dir = s->list[i].dir;
         const enum part part = classify(dir, s->count == 1);
@@ -175,11 +177,12 @@ static int report_results(const struct tc_arguments *a, const struct shards *s, 
             shards[count++] = dir;
         else
             status = part == UNFINISHED ? tc_command_merge_tests(a, &dir, 1, err) : render_result(a, dir, err);
-        worst = tc_command_worse_exit(worst, status);
+        tc_parts_add_exit(&parts, status);
     }
     if (status >= 0 && count > 0)
         status = tc_command_merge_tests(a, shards, count, err);
-    return status < 0 ? status : tc_command_worse_exit(worst, status);
+    tc_parts_add_exit(&parts, status);
+    return status < 0 ? status : tc_parts_exit_code(&parts);
 }
 
 int tc_command_report(const struct tc_arguments *a, struct tc_error *err)

@@ -395,15 +395,6 @@ int tc_command_request(const struct tc_arguments *a, const struct tc_scenario *s
     return result == 0 ? tc_command_seed(a, &request->seed, err) : result;
 }
 
-int tc_command_worse_exit(int one, int other)
-{
-    if (one == INTERRUPTED || other == INTERRUPTED)
-        return INTERRUPTED;
-    if (one == 1 || other == 1)
-        return 1;
-    return one > other ? one : other;
-}
-
 /* Whether it is the directory of a hunt or a gate, whose runs would stay behind in that of a new run. */
 static bool holds_other_runs(const char *dir)
 {

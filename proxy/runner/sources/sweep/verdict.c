@@ -2,6 +2,7 @@
 #include "verdict.h"
 
 #include "proxy/base/order.h"
+#include "proxy/runner/verdict.h"
 
 #include <stdlib.h>
 
@@ -45,20 +46,21 @@ static void judge_point(const json_t *measures, json_t *point)
 
 int tc_sweep_judge(json_t *result, int ended)
 {
-    const json_t *points = json_object_get(result, "points"), *worst = NULL;
+    const json_t *points = json_object_get(result, "points");
+    struct tc_parts parts = {0};
     struct tc_buf sentence = {0};
     size_t counts[TC_SWEEP_VERDICTS] = {0}, tolerated = 0;
+    tc_parts_add_exit(&parts, ended);
     for (size_t i = 0; i < json_array_size(points); i++) {
         json_t *point = json_array_get(points, i);
         judge_point(json_object_get(result, "measures"), point);
         const json_t *run = tc_sweep_worst_run(point);
         counts[tc_sweep_rank(run)]++;
         tolerated += tc_json_has(run, "exit") && tc_sweep_rank(run) > 0 && !tc_json_true(run, "fails");
-        if (tc_json_true(run, "fails") && (!worst || tc_sweep_is_worse(run, worst)))
-            worst = run;
+        if (tc_json_true(run, "fails"))
+            tc_parts_add_exit(&parts, (int)tc_json_integer(run, "exit"));
     }
-    const int found = (int)tc_json_integer(worst, "exit"),
-              code = ended == INTERRUPTED || (ended && found != 1) ? ended : found;
+    const int code = tc_parts_exit_code(&parts);
     tc_buf_format(&sentence, "%zu point%s", json_array_size(points), json_array_size(points) == 1 ? "" : "s");
     if (tc_json_integer(result, "seeds") > 1)
         tc_buf_format(&sentence, " with %d seeds each", (int)tc_json_integer(result, "seeds"));
