@@ -285,7 +285,10 @@ function Job:answer(key, answer, subject, sent)
   note_limit(self, key, answer)
   if sent and needs_another_try(self, key, answer) then return end
   local cell = { key = key, answer = answer, replica = subject }
-  if answer == "crashes" then cell.detail = select(2, self.c:crashes(subject)):gsub("[^ -~]", "?") end
+  if answer == "crashes" then -- a report takes only UTF-8
+    local words = select(2, self.c:crashes(subject))
+    cell.detail = words:gsub(utf8.len(words) and "%c" or "[^ -~]", "?")
+  end
   self:note_outcome(key, answer)
   self.blocks = answer == "blocks" and self.blocks + 1 or 0
   offences.judge(self.c, self, cell, sent)
