@@ -12,7 +12,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
-#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -79,39 +78,41 @@ static bool has_result(const char *dir)
     return has_file(dir, "result.json") || has_file(dir, TC_TESTS_FILE);
 }
 
-/* When the link was made; 0 if there is none. */
-static double read_link_time(const char *dir, const char *name)
+/* The name TIME-SEED… to which the link points, or else its own: a copy may have turned it into a directory. */
+static const char *follow_link(const char *dir, const char *name, char target[static NAME_MAX + 1])
 {
     char path[PATH_MAX];
-    struct stat link;
     snprintf(path, sizeof path, "%s/%s", dir, name);
-    return lstat(path, &link) == 0 ? (double)link.st_mtim.tv_sec + (double)link.st_mtim.tv_nsec / 1e9 : 0;
+    const ssize_t len = readlink(path, target, NAME_MAX);
+    target[len > 0 ? len : 0] = '\0';
+    return len > 0 && !strchr(target, '/') ? target : name;
 }
 
-/* Adds the newest command below OUT/NAME: DIR/latest-shard-I-of-N of each shard, or DIR/latest. */
+/* Adds the results below OUT/NAME: DIR/latest-shard-I-of-N of each shard, and DIR/latest unless a shard is newer. */
 static int add_results_below(struct shards *s, const char *dir, struct tc_error *err)
 {
-    char latest[PATH_MAX];
+    char path[PATH_MAX], latest[NAME_MAX + 1], target[NAME_MAX + 1];
     const size_t before = s->count;
-    double sharded_s = -1;
+    bool has_shards = false, has_newer = false;
     int status = 0;
     DIR *list = opendir(dir);
     if (!list)
         return tc_error_set(err, errno == ENOENT ? TC_ENOT_FOUND : TC_EIO, "%s: %s", dir, strerror(errno));
+    (void)follow_link(dir, "latest", latest);
     for (struct dirent *entry; status == 0 && (entry = readdir(list));) {
         if (strncmp(entry->d_name, "latest-shard-", 13) != 0 || strchr(entry->d_name, '.'))
             continue;
-        status = add_shard(s, dir, entry->d_name, err);
-        sharded_s = fmax(sharded_s, read_link_time(dir, entry->d_name));
+        const char *name = follow_link(dir, entry->d_name, target);
+        status = add_shard(s, dir, name, err);
+        has_shards = true;
+        has_newer |= strncmp(name, latest, strcspn(name, "-")) > 0;
     }
     closedir(list);
     qsort(s->list + before, s->count - before, sizeof *s->list, compare_shards);
-    snprintf(latest, sizeof latest, "%s/latest", dir);
-    if (status == 0 && has_result(latest) && read_link_time(dir, "latest") > sharded_s) {
-        s->count = before;
+    snprintf(path, sizeof path, "%s/latest", dir);
+    if (status == 0 && !has_newer && has_result(path))
         return add_shard(s, dir, "latest", err);
-    }
-    if (sharded_s < 0)
+    if (!has_shards)
         return tc_error_set(err, TC_ENOT_FOUND,
                             "%s: expected a run or hunt, found neither result.json nor latest nor latest-shard-…", dir);
     return status;
@@ -150,7 +151,8 @@ static int render_result(const struct tc_arguments *a, const char *dir, struct t
     return tc_result_exit_code(result);
 }
 
-enum part { WHOLE, UNFINISHED, SHARD };
+/* A SINGLE ledger is merged alone: it is that of a killed command, or of the shard 0/1. */
+enum part { WHOLE, SINGLE, SHARD };
 
 /* A shard of an older version has no ledger. Alone it is shown as it is. */
 static enum part classify(const char *dir, bool is_alone)
@@ -160,7 +162,7 @@ static enum part classify(const char *dir, bool is_alone)
     if (tc_json_integer(head, "shards") > 1 ||
         (tc_json_integer(result, "shards") > 1 && !tc_json_integer(result, "shards_merged")))
         return SHARD;
-    return head && !has_file(dir, "result.json") ? UNFINISHED : WHOLE;
+    return tc_json_true(head, "is_shard") || (head && !has_file(dir, "result.json")) ? SINGLE : WHOLE;
 }
 
 /* Returns the worst exit code. */
@@ -176,7 +178,7 @@ static int report_results(const struct tc_arguments *a, const struct shards *s, 
         if (part == SHARD)
             shards[count++] = dir;
         else
-            status = part == UNFINISHED ? tc_command_merge_tests(a, &dir, 1, err) : render_result(a, dir, err);
+            status = part == SINGLE ? tc_command_merge_tests(a, &dir, 1, err) : render_result(a, dir, err);
         tc_parts_add_exit(&parts, status);
     }
     if (status >= 0 && count > 0)

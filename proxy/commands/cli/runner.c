@@ -276,6 +276,7 @@ static int begin_ledger(struct command *c, struct tc_error *err)
                   hash_setting(a, c->request.spec), "out", json_string_nocheck(c->request.out_dir), "shard",
                   (int)c->request.shard, "shards", (int)c->request.shards, "known", tc_known_get_all());
     tc_json_set_text(head, "outdated", c->outdated);
+    tc_json_set(head, "is_shard", json_boolean(tc_arguments_has(a, TC_OPTION_SHARD)));
     return head ? tc_test_ledger_begin(&c->ledger, c->dir, head, err) : tc_error_set(err, TC_EMEMORY, "out of memory");
 }
 
