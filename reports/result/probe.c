@@ -90,6 +90,8 @@ static void add_plain_verdict(const json_t *result, struct tc_summary *s)
         tc_buf_add(&s->headline, "turncoat learned how the replicas react, and had no map to compare that with");
     } else if (tc_json_true(map, "written")) {
         tc_buf_add(&s->headline, "the map was updated");
+    } else if (tc_json_true(map, "updates")) {
+        tc_buf_add(&s->headline, "the merge of the shards will update the map");
     } else {
         tc_buf_format(&s->headline, "the replicas react as %s says",
                       tc_json_string(map, tc_json_has(map, "against") ? "against" : "file"));

@@ -19,8 +19,9 @@ static const char *const topics[TOPICS] = {
     [UNREACHED] = "scenes that the cluster did not reach: ",
     [SILENT] = "changes to these message types, because even a valid message had no repeatable effect: "};
 
-/* Adds the cell to the sets of its topics. `acting` gets the types that have a number as their count in some scene. */
-static void sort_cell(const json_t *cell, bool is_compared, json_t *sets[static TOPICS], json_t *acting)
+/* Adds the cell to the sets of its topics. Differences count only if they are pending, which means not in the file yet.
+ * `acting` gets the types that have a number as their count in some scene. */
+static void sort_cell(const json_t *cell, bool is_pending, json_t *sets[static TOPICS], json_t *acting)
 {
     TC_AUTO(tc_buf) field = {0};
     const char *type = tc_json_string(cell, "type");
@@ -33,7 +34,7 @@ static void sort_cell(const json_t *cell, bool is_compared, json_t *sets[static 
         return;
     }
     tc_buf_format(&field, tc_json_is(cell, "field", "-") ? "%s" : "%s.%s", type, tc_json_string(cell, "field"));
-    if (is_compared && (topic != STRICTER || tc_json_true(cell, "stricter")))
+    if (is_pending && (topic != STRICTER || tc_json_true(cell, "stricter")))
         tc_set_add(sets[topic], tc_buf_get(&field), NULL);
     if (tc_json_is(cell, "variant", "count") && tc_json_has(cell, "answer"))
         tc_set_add(strspn(tc_json_string(cell, "answer"), "0123456789") > 0 ? acting : sets[SILENT], type, NULL);
@@ -66,7 +67,7 @@ void tc_probe_remark_map(const json_t *result, json_t **remarks)
     for (size_t i = 0; i < TOPICS; i++)
         sets[i] = json_object();
     TC_JSON_EACH (item, json_object_get(map, "cells"))
-        sort_cell(item, tc_json_true(map, "compared"), sets, acting);
+        sort_cell(item, tc_json_true(map, "compared") && !tc_json_true(map, "written"), sets, acting);
     TC_JSON_EACH (item, json_object_get(map, "findings"))
         if (tc_item_verdict(result, item) == TC_ROW_ALLOWED)
             tc_set_add(sets[tc_json_true(item, "waived") ? WAIVED : BEYOND_F], tc_json_string(item, "name"), NULL);

@@ -48,8 +48,9 @@ enum tc_row_verdict tc_item_verdict(const json_t *result, const json_t *item)
         return is_beyond_f || tc_json_true(item, "waived") ? TC_ROW_ALLOWED : TC_ROW_VIOLATED;
     }
     const enum tc_row_verdict verdict = look_up(statuses, item, "status");
+    const json_t *map = json_object_get(result, "reactions"); /* only that of a shard has `updates` */
     if (verdict == TC_ROW_VIOLATED)
-        return tc_json_true(json_object_get(result, "reactions"), "written") ? TC_ROW_PASSED : verdict;
+        return tc_json_true(map, "written") || tc_json_true(map, "updates") ? TC_ROW_PASSED : verdict;
     return tc_json_has(item, "before") && !tc_json_is(item, "before", "varies") ? verdict : TC_ROW_PASSED;
 }
 

@@ -224,10 +224,13 @@ static json_t *conclude(struct tc_campaign *campaign)
     if (tc_json_has(campaign->spec, "map"))
         tc_map_conclude(campaign, sum, result);
     settle_runs(campaign, outcomes, result);
-    if (campaign->is_partial) /* the merge finds out whether any test was answered */
+    const json_t *map = json_object_get(campaign->spec, "map");
+    if (campaign->is_partial) { /* the merge finds out whether any test was answered, and writes the map */
         tc_json_set(result, "had_answers", json_true());
-    else if (!tc_json_has(result, "ended"))
-        record_map(json_object_get(campaign->spec, "map"), result);
+        tc_json_share(json_object_get(result, "reactions"), map, "updates");
+    } else if (!tc_json_has(result, "ended")) {
+        record_map(map, result);
+    }
     tc_probe_judge(result, (int)tc_json_integer(result, "ended"));
     return result;
 }
