@@ -204,6 +204,7 @@ static void inherit(struct tc_test_batch *batch, const struct tc_test_batch *abo
     batch->need = above->need > batch->need ? above->need : batch->need;
     batch->rank += above->rank;
     batch->is_triage |= above->is_triage;
+    batch->is_quiet |= above->is_quiet;
     batch->is_everywhere |= above->is_everywhere;
     if (!batch->withheld)
         batch->withheld = json_incref(above->withheld);

@@ -41,7 +41,8 @@ void tc_campaign_show_found(struct tc_campaign *campaign, const char *headline)
     const struct tc_runner *runner = get_runner(campaign);
     TC_AUTO(tc_buf) line = {0};
     tc_buf_escape(&line, TC_ESCAPE_TERMINAL, headline);
-    if (runner->request->is_quiet || json_object_get(runner->shown, tc_buf_get(&line)))
+    const bool is_quiet = ((const struct tc_runner_campaign *)campaign)->batch->given.is_quiet;
+    if (is_quiet || json_object_get(runner->shown, tc_buf_get(&line)))
         return;
     json_object_set_new_nocheck(runner->shown, tc_buf_get(&line), json_true());
     printf("found     %s\n", tc_buf_get(&line));
@@ -163,8 +164,10 @@ json_t *tc_runner_play(const struct tc_runner_request *request, bool *is_interru
         return NULL;
     tc_test_queue_init(&runner.queue, request->jobs);
     runner.shown = json_object();
-    const struct tc_test_batch command = {
-        .name = "", .tests = json_incref(request->spec), .withheld = json_incref(request->withheld)};
+    const struct tc_test_batch command = {.name = "",
+                                          .tests = json_incref(request->spec),
+                                          .withheld = json_incref(request->withheld),
+                                          .is_quiet = request->is_quiet};
     json_t *result = NULL;
     if (!tc_runner_add(&runner, NULL, &command)) {
         tc_error_set(err, TC_EMEMORY, "no memory for a source");

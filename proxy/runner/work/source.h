@@ -88,6 +88,7 @@ struct tc_test_batch {
     enum tc_batch_need need;
     int64_t rank;
     bool is_triage;
+    bool is_quiet;      /* its findings are not shown as they come, since its parent judges them */
     bool is_everywhere; /* each shard that comes to it makes it, as it does a survey or the triage of its findings */
     const char *track;  /* batches of one track go to one shard; NULL: its name, or for a nested source no common one */
     uint64_t turn;      /* moves it on by so many shards, which deals a row of batches out evenly */

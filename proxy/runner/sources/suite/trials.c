@@ -99,6 +99,7 @@ static bool ask_for_trial(struct tc_gate *gate, struct tc_tracked *tracked, enum
                                         .owner = trial,
                                         .dir = dir,
                                         .rank = rank,
+                                        .is_quiet = true,
                                         .is_everywhere = tracked->rates.is_seen,
                                         .track = track};
     tc_gate_add_command(gate, batch, json_object_get(json_object_get(gate->spec, "withheld"), ""),
