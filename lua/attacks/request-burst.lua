@@ -11,11 +11,11 @@ end
 
 local function get_height(c, id) return c:decided(id) or 0 end
 
--- Waits until the victim has made so many decisions more than its peer has now, and is level with it. Returns nil
--- if that takes too long.
+-- Waits until the victim has made so many decisions more than it or its peer has now, and is level with the peer.
+-- Returns nil if that takes too long.
 local function await_catching_up(c, victim, decisions, pause)
   local peer = peer_of(c, victim)
-  local goal = get_height(c, peer) + decisions
+  local goal = math.max(get_height(c, peer), get_height(c, victim)) + decisions
   c:prolong(CATCH_UP + 4 * pause)
   return c:await(function() return get_height(c, victim) >= math.max(goal, get_height(c, peer)) end, CATCH_UP)
 end
