@@ -17,7 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define GO_VERSION     "1.24"             /* of reference/adapters/go */
+#define GO_VERSION     "1.27"             /* of reference/adapters/go */
 #define COPY_BYTES_MAX ((size_t)16 << 20) /* of a skeleton or a lock file */
 #define FILE_PATH_MAX  (PATH_MAX + 64)
 #define NAME_BYTES     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"

@@ -64,7 +64,7 @@ func TestTheDecoderGetsTheEnvelope(t *testing.T) {
 func TestMissingPartsAndMalformedRequestsAreErrors(t *testing.T) {
 	expect(t, &Adapter{}, "{'op':'start'}", "{'handshakes':false}")
 	const ops = "decode encode open read write sign verify sign_as_stranger aggregate verify_certificate new"
-	for _, op := range strings.Fields(ops) {
+	for op := range strings.FieldsSeq(ops) {
 		expect(t, &Adapter{}, "{'op':'"+op+"'}", "{'error':'this adapter has no ")
 	}
 	for _, line := range []string{"\xff", "[]", read(6, "")} {

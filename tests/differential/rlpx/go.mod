@@ -1,6 +1,6 @@
 module peer
 
-go 1.26
+go 1.27
 
 require github.com/ethereum/go-ethereum v1.14.13
 

@@ -1,6 +1,6 @@
 module fabric-target
 
-go 1.26.0
+go 1.27
 
 // Fabric's module path has no /v3: this is the commit of its release v3.1.1.
 require github.com/hyperledger/fabric v1.4.0-rc1.0.20250510200036-435a7f1a780a

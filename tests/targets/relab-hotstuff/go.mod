@@ -1,6 +1,6 @@
 module relab-hotstuff
 
-go 1.26.0
+go 1.27
 
 tool (
 	github.com/relab/hotstuff/cmd/hotstuffclient

@@ -1,6 +1,6 @@
 module sdk-chain
 
-go 1.26.5
+go 1.27
 
 replace (
 	github.com/99designs/keyring => github.com/cosmos/keyring v1.2.0

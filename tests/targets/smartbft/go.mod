@@ -1,6 +1,6 @@
 module smartbft
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/hyperledger-labs/SmartBFT v1.0.1

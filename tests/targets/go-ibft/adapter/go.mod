@@ -1,16 +1,13 @@
 module adapter
 
-go 1.24
-
-require github.com/0xPolygon/go-ibft v0.4.1-0.20230717081138-628065cf23b6
-
-require github.com/decred/dcrd/dcrec/secp256k1/v4 v4.2.0
-
-require golang.org/x/crypto v0.14.0
+go 1.27
 
 require (
+	github.com/0xPolygon/go-ibft v0.4.1-0.20230717081138-628065cf23b6
+	github.com/decred/dcrd/dcrec/secp256k1/v4 v4.2.0
 	github.com/umbracle/fastrlp v0.1.1-0.20230504065717-58a1b8a9929d
-	google.golang.org/protobuf v1.36.11
+	golang.org/x/crypto v0.14.0
+	google.golang.org/protobuf v1.36.12
 	turncoat/adapter v0.0.0-00010101000000-000000000000
 )
 

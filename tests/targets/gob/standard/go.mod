@@ -1,6 +1,6 @@
 module standard
 
-go 1.24
+go 1.27
 
 require turncoat/adapter v0.0.0
 

@@ -1,6 +1,6 @@
 module smartbft
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/SmartBFT-Go/consensus v0.3.0
