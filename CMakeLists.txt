@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(turncoat VERSION 0.2.0 LANGUAGES C)
 
 # The sources lie in folders, one layer each; tc_folder (below) names each folder, what it may include and link, and makes
@@ -8,10 +8,17 @@ option(TC_SANITIZE "address and undefined-behaviour sanitizers" OFF)
 option(TC_THREAD_SANITIZE "thread sanitizer" OFF)
 option(TC_FUZZ "libFuzzer targets (clang)" OFF)
 option(TC_TESTS "a test build: with the tests, and warnings are errors" OFF)
-option(TC_LTO "link-time optimisation, for the package and the benchmarks (gcc)" OFF)
+option(TC_LTO "link-time optimisation, for the package and the benchmarks" OFF)
 set(TC_UNOPTIMISED "" CACHE STRING "a regular expression for folders that are compiled with -O0, which is twice as fast")
 
-set(CMAKE_C_STANDARD 17)
+# clang builds the sanitizers and for other processors, and is the compiler of Debian 12 and 13 and Ubuntu 24.04 that knows all of C23.
+set(least_version_GNU 16)
+set(least_version_Clang 20)
+if(CMAKE_C_COMPILER_VERSION VERSION_LESS "${least_version_${CMAKE_C_COMPILER_ID}}")
+  message(FATAL_ERROR "expected GCC ${least_version_GNU} or clang ${least_version_Clang}, found ${CMAKE_C_COMPILER} ${CMAKE_C_COMPILER_VERSION}. "
+                      "In bash, '. reports/ci/toolchain.sh' installs one. Then delete ${CMAKE_BINARY_DIR}, and configure again.")
+endif()
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON)
 add_compile_definitions(_GNU_SOURCE=) # empty, so that a test program that is also built alone may define it too
@@ -67,9 +74,9 @@ endif()
 
 # A message passes through four layers, whose small functions are called a few dozen times for it: across layers they are
 # inlined at link time. tests/bench/README.md has the gain.
-if(TC_LTO AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_BUILD_TYPE MATCHES "Rel")
-  add_compile_options(-flto=auto -O3)
-  add_link_options(-flto=auto)
+if(TC_LTO AND CMAKE_BUILD_TYPE MATCHES "Rel")
+  add_compile_options(-O3)
+  set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
 endif()
 
 find_package(PkgConfig REQUIRED)
@@ -222,17 +229,6 @@ tc_folder(proxy/runner/sources/sweep USES proxy/runner/work reports/result LIBS 
 tc_folder(proxy/commands/cli USES proxy/runner/triage proxy/runner/sources/sweep proxy/commands/interchange proxy/runner/sources/cells proxy/runner/sources/suite proxy/runner/sources/draws proxy/runner/sources/probe proxy/commands/init reports/ci reports/compare reports/score LIBS PkgConfig::SODIUM PkgConfig::JANSSON)
 
 include(proxy/relay/programs.cmake)
-
-# The scripts and style sheets of pages: timeline.js becomes timeline_js.h, with its bytes and a NUL in the array timeline_js.
-file(GLOB TC_PAGE_TEXTS CONFIGURE_DEPENDS reports/*/*.js reports/*/*.css)
-foreach(text ${TC_PAGE_TEXTS})
-  get_filename_component(name ${text} NAME)
-  string(MAKE_C_IDENTIFIER ${name} name)
-  file(READ ${text} bytes HEX)
-  string(REGEX REPLACE "(..)" "0x\\1," bytes "${bytes}")
-  file(CONFIGURE OUTPUT ${TC_GENERATED}/${name}.h CONTENT "static const unsigned char ${name}[] = {${bytes}0};\n")
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${text})
-endforeach()
 
 add_executable(turncoat proxy/commands/cli/main.c)
 target_link_libraries(turncoat PRIVATE proxy_commands_cli)

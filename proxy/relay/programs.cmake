@@ -1,4 +1,5 @@
 # The relay as a static program, for each processor that has a compiler here. turncoat contains these programs.
+# musl's wrappers call the distribution's own gcc, so these sources keep to the part of C23 that GCC 12 knows.
 set(relay_sources proxy/base/error.c proxy/base/net/listen.c proxy/base/net/loop.c)
 foreach(name address facts listeners netlink netspace processes sockets survey table)
   list(APPEND relay_sources proxy/nodes/sockets/${name}.c)
@@ -25,10 +26,8 @@ foreach(processor x86_64 aarch64)
   endif()
   set(program ${TC_GENERATED}/relay-${processor})
   add_custom_command(OUTPUT ${program} DEPENDS ${relay_sources} ${relay_headers} VERBATIM
-    COMMAND ${compiler} -std=gnu17 -D_GNU_SOURCE= -O2 -fno-strict-aliasing -fstack-protector-strong -ffunction-sections -static -s -Wl,--gc-sections
+    COMMAND ${compiler} -std=gnu2x -D_GNU_SOURCE= -O2 -fno-strict-aliasing -fstack-protector-strong -ffunction-sections -static -s -Wl,--gc-sections
             -ffile-prefix-map=${CMAKE_SOURCE_DIR}/= -I ${CMAKE_SOURCE_DIR} -o ${program} ${relay_sources})
-  add_custom_command(OUTPUT ${program}.h DEPENDS ${program} VERBATIM
-    COMMAND sh -c "od -A n -v -t u1 \"$0\" | sed 's/[0-9][0-9]*/&,/g' >\"$0.h\"" ${program})
-  set_property(SOURCE ${embedding} APPEND PROPERTY OBJECT_DEPENDS ${program}.h)
-  set_property(SOURCE ${embedding} APPEND PROPERTY COMPILE_DEFINITIONS TC_HAS_RELAY_${processor})
+  set_property(SOURCE ${embedding} APPEND PROPERTY OBJECT_DEPENDS ${program})
+  set_property(SOURCE ${embedding} APPEND PROPERTY COMPILE_DEFINITIONS "TC_RELAY_${processor}=\"${program}\"")
 endforeach()

@@ -7,7 +7,12 @@ FROM debian:13-slim AS base
 FROM --platform=$BUILDPLATFORM debian:13-slim AS build
 WORKDIR /source
 COPY tests/lib/install tests/lib/
-RUN bash tests/lib/install build
+# Debian has no GCC 16, and has CMake 4.4 only among its backports.
+RUN bash tests/lib/install build clang && \
+    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Codename: trixie' | head -n 1) && \
+    echo "deb $mirror trixie-backports main" >/etc/apt/sources.list.d/backports.list && \
+    apt-get update && \
+    apt-get install -y --no-install-recommends -t trixie-backports cmake
 ARG TARGETARCH
 RUN if [ "$TARGETARCH" != "$(dpkg --print-architecture)" ]; then \
       dpkg --add-architecture "$TARGETARCH" && \
@@ -18,7 +23,8 @@ RUN if [ "$TARGETARCH" != "$(dpkg --print-architecture)" ]; then \
 RUN bash tests/lib/install relays
 COPY . .
 RUN target=$(dpkg-architecture -a "$TARGETARCH" -q DEB_HOST_GNU_TYPE) && \
-    CC=$target-gcc PKG_CONFIG=$target-pkg-config cmake -B /build -G Ninja -DCMAKE_BUILD_TYPE=Release -DTC_LTO=ON \
+    CC=clang-22 LDFLAGS=-fuse-ld=lld PKG_CONFIG=$target-pkg-config \
+    cmake -B /build -G Ninja -DCMAKE_BUILD_TYPE=Release -DTC_LTO=ON -DCMAKE_C_COMPILER_TARGET="$target" \
       -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR="${target%%-*}" -DCMAKE_INSTALL_PREFIX=/usr && \
     cmake --build /build && \
     DESTDIR=/installed cmake --install /build --strip

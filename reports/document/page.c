@@ -2,13 +2,18 @@
  * script runs. */
 #include "tree.h"
 
-#include "copy_js.h"
-#include "page_css.h"
-
 #include <assert.h>
 #include <ctype.h>
 #include <sodium.h>
 #include <string.h>
+
+static const char copy_js[] = {
+#embed "copy.js" suffix(, )
+    0};
+
+static const char page_css[] = {
+#embed "page.css" suffix(, )
+    0};
 
 /* The element of each kind, the element of its title, and the class that it always has. */
 static const struct element {
@@ -251,7 +256,7 @@ static void write_head(const struct tc_doc *root, struct tc_buf *out)
     tc_buf_add(out, "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\n"
                     "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; img-src data:; "
                     "style-src 'unsafe-inline'; script-src");
-    write_hash((const char *)copy_js, out);
+    write_hash(copy_js, out);
     for (const struct tc_doc *detail = root->_details.first; detail; detail = detail->_next)
         if (detail->_kind == TC_DOC_SCRIPT)
             write_hash(tc_buf_get(&detail->_text), out);
@@ -260,7 +265,7 @@ static void write_head(const struct tc_doc *root, struct tc_buf *out)
                     "<meta name=\"color-scheme\" content=\"light dark\">\n"
                     "<link rel=\"icon\" href=\"data:,\">\n<title>");
     tc_doc_plain_escaped(root->_title, out);
-    tc_buf_format(out, " · turncoat</title>\n<style>%s", (const char *)page_css);
+    tc_buf_format(out, " · turncoat</title>\n<style>%s", page_css);
     for (const struct tc_doc *detail = root->_details.first; detail; detail = detail->_next)
         if (detail->_kind == TC_DOC_STYLE)
             tc_buf_add(out, tc_buf_get(&detail->_text));
@@ -303,7 +308,7 @@ void tc_doc_page(const struct tc_document *document, struct tc_buf *out)
         assert(!tc_doc_next(node, TC_PAGE)); /* the footer is the last */
         write_node(node, out);
     }
-    tc_buf_format(out, "<script>%s</script>\n", (const char *)copy_js);
+    tc_buf_format(out, "<script>%s</script>\n", copy_js);
     for (const struct tc_doc *detail = root->_details.first; detail; detail = detail->_next)
         if (detail->_kind == TC_DOC_SCRIPT)
             tc_buf_format(out, "<script>%s</script>\n", tc_buf_get(&detail->_text));

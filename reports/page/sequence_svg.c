@@ -3,10 +3,13 @@
 #include "oracles/facts/text.h"
 #include "reports/steps.h"
 #include "sequence.h"
-#include "sequence_css.h"
 
 #include <assert.h>
 #include <string.h>
+
+static const char sequence_css[] = {
+#embed "sequence.css" suffix(, )
+    0};
 
 #define LEFT       15.0 /* per cent that the times take; timeline.css has the same number */
 #define LINE_Y     21   /* of a row's arrows; its label is above */
@@ -345,7 +348,7 @@ void tc_sequence_draw_head(const struct tc_sequence *s, struct tc_buf *out)
 
 void tc_sequence_add_style(struct tc_buf *out)
 {
-    tc_buf_format(out, "<style>%s</style>", (const char *)sequence_css);
+    tc_buf_format(out, "<style>%s</style>", sequence_css);
 }
 
 void tc_sequence_svg(const struct tc_sequence *s, struct tc_buf *out)

@@ -15,14 +15,20 @@
 #include "oracles/facts/text.h"
 #include "proxy/base/worlds.h"
 #include "reports/words.h"
-#include "timeline_css.h"
-#include "timeline_js.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <zlib.h>
+
+static const char timeline_css[] = {
+#embed "timeline.css" suffix(, )
+    0};
+
+static const char timeline_js[] = {
+#embed "timeline.js" suffix(, )
+    0};
 
 #define LOG_BYTES       ((size_t)1 << 20) /* of all logs */
 #define LOG_BYTES_BRIEF ((size_t)32 << 10)
@@ -242,8 +248,8 @@ void tc_timeline_add(struct tc_doc *root, const char *dir, const struct tc_seque
     set_time(section, "data-begin", tc_timeline_begin_ns(s));
     set_time(section, "data-end", s->events.end_ns);
     set_time(section, "data-focus", s->focus_ns);
-    tc_doc_style(section, (const char *)timeline_css);
-    tc_doc_script(section, (const char *)timeline_js);
+    tc_doc_style(section, timeline_css);
+    tc_doc_script(section, timeline_js);
     struct tc_buf *out = tc_doc_drawing(section);
     tc_sequence_add_style(out);
     tc_timeline_add_lanes(s, out);

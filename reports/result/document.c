@@ -4,11 +4,14 @@
 
 #include "proxy/base/worlds.h"
 #include "reports/story/story.h"
-#include "result_css.h"
 
 #include <ctype.h>
 #include <string.h>
 #include <unistd.h>
+
+static const char result_css[] = {
+#embed "result.css" suffix(, )
+    0};
 
 #define LABEL_WIDTH   10u
 #define VERBOSE_LINES 200u /* of the summary */
@@ -329,7 +332,7 @@ void tc_view_describe(struct tc_document *document, const struct tc_view *view, 
         json_auto_t *remarks = list_further_remarks(view);
         const size_t count = json_array_size(remarks) + json_array_size(json_object_get(view->result, "untested"));
         tc_doc_format(tc_doc_title(root), "%s %s", view->kind->command, tc_json_string(view->result, "name"));
-        tc_doc_style(root, (const char *)result_css);
+        tc_doc_style(root, result_css);
         add_head(root, view, count > 0 ? "remarks" : "tests");
         tc_doc_add(root, TC_DOC_GAP, NULL);
         view->kind->add_sections(root, view);

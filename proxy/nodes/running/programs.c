@@ -2,16 +2,16 @@
 
 #include <string.h>
 
-/* proxy/relay/programs.cmake makes the headers. The last byte is no part of a program. */
+/* proxy/relay/programs.cmake builds the programs. The last byte is no part of a program. */
 static const uint8_t for_x86_64[] = {
-#ifdef TC_HAS_RELAY_x86_64
-#include <relay-x86_64.h>
+#ifdef TC_RELAY_x86_64
+#embed TC_RELAY_x86_64 suffix(, )
 #endif
     0};
 
 static const uint8_t for_aarch64[] = {
-#ifdef TC_HAS_RELAY_aarch64
-#include <relay-aarch64.h>
+#ifdef TC_RELAY_aarch64
+#embed TC_RELAY_aarch64 suffix(, )
 #endif
     0};
 
