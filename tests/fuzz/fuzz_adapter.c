@@ -40,7 +40,7 @@ static int give_line(void *self, struct tc_slice request, bool is_pure, struct t
 static struct tc_described *load(const char *name, const char *entries)
 {
     char path[64];
-    const struct tc_protocol *protocol;
+    const struct tc_protocol *protocol = NULL;
     struct tc_error err = {0};
     snprintf(path, sizeof path, "/tmp/tc-fuzz-adapter-%ld-%s.lua", (long)getpid(), name);
     FILE *file = fopen(path, "wb");

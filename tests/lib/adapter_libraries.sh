@@ -5,7 +5,7 @@
 # With -trimpath, packages are shared with the builds of tests/targets.
 use_go() {
   local go
-  go=$(find_go 1.24) || missing "no Go 1.24 or later"
+  go=$(find_go) || missing "no Go 1.27 or later"
   PATH=$("$go" env GOROOT)/bin:$PATH
   export GOFLAGS='-trimpath -buildvcs=false'
 }
@@ -13,7 +13,7 @@ use_go() {
 use_cargo() {
   export PATH=$PATH:$HOME/.cargo/bin CARGO_TARGET_DIR=${XDG_CACHE_HOME:-$HOME/.cache}/turncoat/cargo
   need_programs cargo
-  printf '%s\n' 1.85 "$(cargo --version | cut -d ' ' -f 2)" | sort -CV || missing "no Cargo 1.85 or later"
+  printf '%s\n' 1.100 "$(cargo --version | cut -d ' ' -f 2)" | sort -CV || missing "no Cargo 1.100 or later"
 }
 
 # Rows have no network, so these two are their needs.

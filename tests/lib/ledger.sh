@@ -4,7 +4,6 @@ ledger_files=$PWD/reference/manual/example
 
 # copy_ledger ENTRIES: the ledger with its bug, and a protocol file with these entries.
 copy_ledger() {
-  python3 -c 'import nacl' || missing "python3-nacl is not installed"
   cp "$ledger_files"/*.py .
   mkdir -p keys
   for id in 1 2 3 4; do

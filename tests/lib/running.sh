@@ -14,7 +14,7 @@ make_ledger() {
   sed -i 's/^VIEW_SECONDS = 0.3/VIEW_SECONDS = 1/' ledger.py
   sed -i 's/^TIMEOUT_SECONDS = 0.1/TIMEOUT_SECONDS = 0.5/' network.py
   sed -i 's/^  view_timeout = .*/  view_timeout = 1.1,/' turncoat/cluster.lua
-  /usr/bin/python3 make_keys.py
+  python3 make_keys.py
 }
 
 # make_cometbft FIRST_ADDRESS [COUNT [BLOCK_TIME]]: the homes net/node0 and so on.
@@ -41,7 +41,7 @@ pack_image() {
 # start_client PEERS: the ledger's client, in place of an earlier one. Its pid is then $client.
 start_client() {
   [ -z "${client:-}" ] || kill "$client"
-  PEERS=$1 /usr/bin/python3 load.py >client.log 2>&1 &
+  PEERS=$1 python3 load.py >client.log 2>&1 &
   client=$!
 }
 

@@ -19,7 +19,7 @@ HELLO, CONSENSUS = 0x80, 16 + 3 + 1  # bft/1 follows the three codes of the capa
 Point = tuple[int, int]
 
 
-def to_number(data: bytes) -> int:
+def to_number(data: bytes | bytearray) -> int:
     return int.from_bytes(data, "big")
 
 

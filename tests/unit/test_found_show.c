@@ -4,6 +4,7 @@
 #include "reports/document/write.h"
 #include "result_fixture.h"
 
+#include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -172,7 +173,8 @@ static void a_known_finding_does_not_hide_an_error(void **state)
 
 static void only_a_committed_file_is_annotated(void **state)
 {
-    char *root = realpath(TC_SOURCE_DIR, NULL);
+    char root[PATH_MAX];
+    assert_non_null(realpath(TC_SOURCE_DIR, root));
     setenv("GITHUB_WORKSPACE", root, 1);
     for (enum tc_found_state kind = TC_FOUND_NEW; kind <= TC_FOUND_RETURNED; kind++) {
         struct tc_found *found = add_finding(kind, TC_HARM_HALT, "progress");
@@ -180,7 +182,6 @@ static void only_a_committed_file_is_annotated(void **state)
         tc_buf_add(&found->file, TC_SOURCE_DIR "/README.md");
     }
     write_reports();
-    free(root);
     expect_text(ANNOTATIONS, "::error title=new finding%3A bug-0::");
     expect_text(ANNOTATIONS, "::error title=returned finding%3A bug-1,file=README.md::");
 }

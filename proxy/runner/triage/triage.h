@@ -126,7 +126,7 @@ json_t *tc_attack_with(const json_t *attack, const char *name, json_t *value);
 bool tc_shrinking_can_go_on(const struct tc_shrinking *s);
 /* Runs the attack, which becomes the best if it shows the finding. Takes over the reference. False without a run for
  * NULL, for an attack that was tried before, and if shrinking cannot go on. */
-bool tc_shrinking_try(struct tc_shrinking *s, json_t *attack);
+bool tc_shrinking_try(struct tc_shrinking *s, json_t *given);
 /* Makes an attack of the one that removal began with, and the elements that are left. NULL: there is no such attack. */
 typedef json_t *tc_rebuild_fn(const json_t *attack, json_t *kept);
 /* Removes as many elements of the list as it can, the last ones first, and sets `minimal`. If `list` and `rebuild` are

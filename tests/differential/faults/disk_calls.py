@@ -98,7 +98,7 @@ def main() -> None:
         try:
             result = call(fd)
         except OSError as error:
-            result = errno.errorcode[error.errno]
+            result = errno.errorcode[error.errno or 0]
         content, position = os.pread(fd, 2 * LARGE, 0), os.lseek(fd, 0, os.SEEK_CUR)
         print(f"saw {name}: {result}, {content.count(b'n')} new bytes of {len(content)}, at {position}", flush=True)
 

@@ -57,7 +57,7 @@ def attempt(call: Callable[[], str]) -> str:
     except TimeoutError:
         return "silence"
     except OSError as error:
-        return errno.errorcode[error.errno]
+        return errno.errorcode[error.errno or 0]
 
 
 def ping(kind: int, seconds: float) -> str:

@@ -1,5 +1,5 @@
 // A peer on stock js-libp2p. compare_libp2p.py describes its arguments and commands.
-import { createHash, webcrypto } from "node:crypto";
+import { createHash } from "node:crypto";
 import { on } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
@@ -14,20 +14,6 @@ import { ping } from "@libp2p/ping";
 import { tcp } from "@libp2p/tcp";
 import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p } from "libp2p";
-
-// Node.js 18 and 20 lack some of these.
-globalThis.crypto ??= webcrypto;
-globalThis.CustomEvent ??= class extends Event {
-  constructor(type, options) {
-    super(type, options);
-    this.detail = options?.detail;
-  }
-};
-Promise.withResolvers ??= () => {
-  const result = {};
-  result.promise = new Promise((resolve, reject) => Object.assign(result, { resolve, reject }));
-  return result;
-};
 
 const [key, ...options] = process.argv.slice(2);
 const node = await createLibp2p({

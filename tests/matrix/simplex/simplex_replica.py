@@ -113,7 +113,7 @@ class Replica:
         if len(votes) < QUORUM - (f"{kind}-short" in SWITCHES or f"{kind}-short-at-{self.me}" in SWITCHES):
             return
         shares = {vote["node"]: vote["sig"] for vote in votes}
-        certificate = {name: m[name] for name in ("view", "value") if name in m}
+        certificate: Message = {name: m[name] for name in ("view", "value") if name in m}
         certificate |= {"signers": sorted(shares)} if NAMES_SIGNERS else {}
         self.accept(kind, certificate | {"type": CERTIFICATES[kind], "sig": aggregate(shares, text)})
 

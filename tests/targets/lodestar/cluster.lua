@@ -4,7 +4,7 @@ local function validators(id) return "./lodestar validators " .. id end
 
 return cluster {
   protocol = "beacon", n = 4, view_timeout = 16, view_timeout_max = 16, recovery_bound = 96, ready_timeout = 300, decision_timeout = 400,
-  adapter = "node bls.mjs keys",
+  adapter = "runtime/bin/node bls.mjs keys",
   links   = { latency = 0.05, jitter = 0.5 },
   address = function(id) return "10.6.0." .. id + 1 .. ":9596" end,
   ports   = { 9000 },

@@ -4,7 +4,7 @@
 # enter_stores: sets `turncoat`, `python` and `run`, and goes to the row's own copy of this folder.
 enter_stores() {
   turncoat=("$TC_BUILD_ROOT/gcc/turncoat")
-  python="/usr/bin/python3 -S"
+  python="python3 -S"
   run=$TC_ROW_DIR/run
   cp -r tests/targets/stores "$TC_ROW_DIR/stores" && cd "$TC_ROW_DIR/stores" || exit
 }

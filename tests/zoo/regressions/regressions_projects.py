@@ -95,7 +95,7 @@ def build_program(bug: Bug) -> Path:
     program = ROOT / "regressions" / f"{bug.name}-{hash_files([bug.file('edit'), *host.iterdir()])}"
     if program.exists():
         return program
-    go = call(TOP, "bash", "-c", ". tests/lib/find-go.sh && find_go 1.26").strip()
+    go = call(TOP, "bash", "-c", ". tests/lib/find-go.sh && find_go").strip()
     edits = read_rows(bug.file("edit"))
     version = f"@{edits.pop(0)[1]}" if edits[0][0] == "version" else ""
     with tempfile.TemporaryDirectory() as folder:

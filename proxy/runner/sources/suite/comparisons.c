@@ -193,7 +193,7 @@ static int list_case(struct work *w, const json_t *hint, json_t *result, struct 
     if (w->is_baseline)
         return list_stored(w, one, err);
     list_timings(w, one);
-    return 0;
+    return 0; /* NOLINT(clang-analyzer-unix.Malloc): see struct compared */
 }
 
 /* The outcome has a result for each case, by its name. */

@@ -111,7 +111,7 @@ json_t *tc_finding_draft(const json_t *spec, const json_t *hints, struct tc_erro
     tc_json_set_text(draft, "place", *cluster ? path : NULL);
     TC_JSON_EACH (item, attack) {
         const char *word = json_string_value(item);
-        const bool is_own = *word && strcmp(word, file.path) == 0, is_path = !is_own && is_file(word);
+        const bool is_own = script.text && strcmp(word, file.path) == 0, is_path = !is_own && is_file(word);
         has_paths &= !is_path || tc_finding_relate(committed, word, path);
         tc_argv_add(json_object_get(draft, "command"), is_own ? TC_FINDING_SELF : is_path ? path : word, NULL);
         if (is_own)
