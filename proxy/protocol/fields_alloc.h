@@ -26,7 +26,7 @@ static inline ProtobufCMessage *tc_fields_make(const ProtobufCMessageDescriptor 
         return NULL;
     if (!descriptor->message_init)
         return tc_fields_init(descriptor, message);
-    descriptor->message_init(message);
+    protobuf_c_message_init(descriptor, message);
     return message;
 }
 

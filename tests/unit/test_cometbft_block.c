@@ -83,7 +83,7 @@ static void *make(struct tc_arena *arena, const ProtobufCMessageDescriptor *desc
 {
     ProtobufCMessage *m = tc_arena_alloc(arena, descriptor->sizeof_message);
     assert_non_null(m);
-    descriptor->message_init(m);
+    protobuf_c_message_init(descriptor, m);
     return m;
 }
 

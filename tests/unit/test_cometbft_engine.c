@@ -199,7 +199,7 @@ static void *make(struct world *w, const ProtobufCMessageDescriptor *descriptor)
 {
     ProtobufCMessage *m = tc_arena_alloc(&w->arena, descriptor->sizeof_message);
     assert_non_null(m);
-    descriptor->message_init(m);
+    protobuf_c_message_init(descriptor, m);
     return m;
 }
 

@@ -132,7 +132,7 @@ int tc_cometbft_build(const struct tc_protocol *self, const char *type, struct t
         Cometbft__Wrapper *wrapper = tc_arena_alloc(arena, sizeof *wrapper);
         if (!base || !wrapper)
             return TC_ELIMIT;
-        descriptor->message_init(base);
+        protobuf_c_message_init(descriptor, base);
         cometbft__wrapper__init(wrapper);
         wrapper->channel = row->wire_type >> 8;
         wrapper->number = row->wire_type & 0xff;
