@@ -108,6 +108,7 @@ static void spoil_vote(struct tc_edit *e, struct tc_message *m, struct tc_statem
 static void deny_quorum(struct tc_edit *e, bool spoils)
 {
     uint8_t signature[SIGNATURE_MAX];
+    /* NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape): the next copy overwrites the statements */
     for (const struct tc_observation *o = e->begin; o < e->end; o++) {
         if (!get_statement(o) || !o->message.delivered || o->message.message->to != e->replica) {
             tc_judge_observe(e->judge, o);

@@ -242,8 +242,8 @@ static enum tc_sighting_outcome run_drills(struct tc_protection *p, const struct
         const uint32_t edited = drill->is_of_last_phase && p->phase_count > 0 ? p->phase_count - 1 : step;
         if (find_witness(p, p->unedited, drill, step, by))
             return TC_SIGHTING_MASKED;
-        for (uint32_t replica = 0; replica < p->config.env.cluster->n; replica++) {
-            const struct tc_edit e = judge_edited(p, drill->edit, (uint16_t)replica, p->phases[edited]);
+        for (uint16_t replica = 0; replica < p->config.env.cluster->n; replica++) {
+            const struct tc_edit e = judge_edited(p, drill->edit, replica, p->phases[edited]);
             const bool is_seen = e.has_changed && find_witness(p, e.judge, drill, step, by);
             if (e.has_changed)
                 note_undescribed(p, e.judge, by);

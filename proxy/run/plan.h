@@ -17,7 +17,7 @@ int tc_run_dry_plan(const struct tc_run_request *request, struct tc_error *err);
 void tc_run_plan_note(const struct tc_run *run, struct tc_run_info *info);
 
 /* For tc_world_plan.linked: the links are known, and the intercepted replicas have reported their first decisions. */
-bool tc_run_is_observed(void *run);
+bool tc_run_is_observed(void *self);
 
 /* Call it just before the attack. False: a claim of an intercepting run has no data, and the run has been aborted. */
 bool tc_run_admit_attack(struct tc_run *run);

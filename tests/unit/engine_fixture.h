@@ -362,7 +362,7 @@ static inline struct tc_slice frame_of(struct fixture *f, const char *text)
     at[0] = (uint8_t)(len >> 8);
     at[1] = (uint8_t)len;
     memcpy(at + 2, text, len);
-    f->frames_len += len + 2;
+    f->frames_len += len + 2; /* NOLINT(clang-analyzer-unix.Malloc): the fixture keeps all that it allocates */
     return (struct tc_slice){at, len + 2};
 }
 

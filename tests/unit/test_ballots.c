@@ -255,7 +255,7 @@ static void take_step(struct tc_ballots *store, struct model *m, uint64_t *seed)
     const uint64_t reached = find_reached(m), near = reached + draw(seed, 7);
     const uint64_t number = draw(seed, 100) == 0 ? draw(seed, NUMBERS) : (near > 3 ? near - 3 : 0) % NUMBERS;
     const uint32_t step = draw(seed, STEPS), view = draw(seed, VIEWS), value = draw(seed, VALUES);
-    const uint32_t to = draw(seed, N + 1), signer = draw(seed, N) % N;
+    const uint32_t to = draw(seed, N + 1), signer = draw(seed, N);
     if (draw(seed, 8) == 0) {
         tc_ballots_reach(store, (uint16_t)signer, number);
         m->at[signer] = number > m->at[signer] ? number : m->at[signer];

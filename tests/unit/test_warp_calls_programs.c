@@ -92,7 +92,7 @@ static void check_handler_survives_counter(void)
 
 static void inspect_machine(void)
 {
-    const uint64_t *random = (const uint64_t *)getauxval(AT_RANDOM); /* NOLINT(performance-no-int-to-ptr) */
+    const void *random = (const void *)getauxval(AT_RANDOM); /* NOLINT(performance-no-int-to-ptr) */
     uint64_t words[2];
     check_clocks();
     check_handler_survives_counter();

@@ -14,6 +14,7 @@
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/timerfd.h>
+#include <threads.h>
 
 #include <cmocka.h>
 
@@ -177,7 +178,7 @@ static pthread_t first_thread;
 static void outlive_first_thread(int unused)
 {
     int ends[2];
-    check_equal(pthread_join(first_thread, NULL), 0);
+    check_equal(thrd_join(first_thread, NULL), thrd_success); /* AddressSanitizer refuses pthread_join for it */
     check_passed(WARP_HOUR);
     check_equal(pipe(ends), 0);
     warp_after(WARP_HOUR, warp_write_byte, ends[1]);

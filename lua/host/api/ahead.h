@@ -20,6 +20,6 @@ struct tc_ahead {
 struct tc_ahead tc_ahead_find(struct tc_script *script);
 
 /* Whether the call is a c:check, and its outcome is not written as a constant that fails or leaves it open. */
-bool tc_ahead_can_pass(const struct tc_outline *file, uint32_t call);
+bool tc_ahead_can_pass(const struct tc_outline *o, uint32_t call);
 
 #endif

@@ -56,6 +56,7 @@ void tc_warp_add_watch(struct tc_warp_thread *t, int copy, short events)
 {
     if (t->watch_count == t->watch_size) {
         t->watch_size = 2 * t->watch_size + 4;
+        /* NOLINTNEXTLINE(bugprone-suspicious-realloc-usage): a failure ends the process */
         t->watches = realloc(t->watches, t->watch_size * sizeof *t->watches);
     }
     if (!t->watches || ++watch_total > WATCHES_MAX)
