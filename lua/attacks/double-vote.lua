@@ -1,3 +1,6 @@
+-- CometBFT does not send evidence to a peer that is still at its height, and tries again after so many seconds.
+local EVIDENCE_RETRY = 10
+
 return attack "double-vote" {
   summary  = "A validator signs two votes of one phase in one round, one for the block and one for nil, and sends both to one peer.",
   source   = "CometBFT consensus/byzantine_test.go (TestByzantinePrevoteEquivocation); test/maverick of Tendermint v0.34",
@@ -59,6 +62,8 @@ return attack "double-vote" {
     s.done, s.next, s.lied, s.phase = s.done + 1, m.sequence + a.apart, m.sequence, m.phase
     c:note(("two %ss at height %d, round %d, shown to replica %d"):format(m.phase, m.sequence, m.view, m.to))
     premise_shown(c, "replica %d was sent two %ss of replica %d for height %d", m.to, m.phase, m.from, m.sequence)
+    -- A sentry proposes no block, so its evidence reaches the chain only by gossip.
+    if c:power(m.to) == 0 then c:prolong(EVIDENCE_RETRY + 3 * (c.pace + c.view_timeout), true) end
     if a.first then return replace(lie, m, "two votes") end
     return replace(m, lie, "two votes")
   end,
