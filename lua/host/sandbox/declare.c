@@ -1,7 +1,10 @@
 /* The functions that declare a file's kind: `attack`, `scenario`, `suite`, `protocol`, `model`, `cluster`,
  * `reference`, `quarantine`, `finding`. Each returns its table, and records its kind, name, file and line for later
  * error messages. */
+#include "declare.h"
+
 #include "extend.h"
+#include "proxy/base/random.h"
 #include "sandbox.h"
 
 #include <stdio.h>
@@ -9,6 +12,7 @@
 
 static const char declared; /* registry key: table → {kind, source or nil, line} */
 static const char sources;  /* registry key: array of sources read by load(), freed with the state */
+static uint64_t load_hash;  /* for tc_declare_take_load_hash */
 
 /* Records the table at `index` (absolute) as `kind` at `line`. */
 static void record_table(lua_State *L, int index, const char *kind, int line)
@@ -125,6 +129,13 @@ static struct tc_source *push_source(lua_State *L)
     return source;
 }
 
+uint64_t tc_declare_take_load_hash(void)
+{
+    const uint64_t hash = load_hash;
+    load_hash = 0;
+    return hash;
+}
+
 /* load "file.lua": the cluster file of that name in the folder of the loading file. Upvalue 1: environment. */
 static int load_cluster_file(lua_State *L)
 {
@@ -141,6 +152,7 @@ static int load_cluster_file(lua_State *L)
     struct tc_error err = {0};
     if (tc_source_read(lua_tostring(L, -2), source, &err))
         return luaL_error(L, "%s", err.text);
+    load_hash = tc_random_mix_bytes(load_hash, (struct tc_slice){(const uint8_t *)source->text, source->len});
     lua_pushfstring(L, "@%s", source->chunk);
     if (luaL_loadbufferx(L, source->text ? source->text : "", source->len, lua_tostring(L, -1), "t") != LUA_OK)
         return lua_error(L);

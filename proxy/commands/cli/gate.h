@@ -34,7 +34,7 @@ int tc_gate_accept(const struct tc_gate_files *g, struct tc_error *err);
 
 /* Adds the cases to the spec, with those of --against and --baseline. Errors of the options, images and maps. */
 int tc_gate_add_cases(struct tc_gate_files *g, struct tc_error *err);
-/* Mixes a file into g->content, if it can be read. */
+/* Mixes a file and the modules beside it into g->content, if it can be read. */
 void tc_gate_hash_file(struct tc_gate_files *g, const char *path);
 
 /* ---- gate_replicas.c ---- */

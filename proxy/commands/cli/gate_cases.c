@@ -220,9 +220,7 @@ static void find_untested(const struct tc_gate_files *g, const struct tc_suite_c
 
 void tc_gate_hash_file(struct tc_gate_files *g, const char *path)
 {
-    uint64_t hash = 0;
-    (void)tc_decisions_content(&path, 1, &hash, NULL);
-    g->content = tc_random_mix(g->content, hash);
+    g->content = tc_random_mix(g->content, tc_command_hash_script(path));
 }
 
 /* It builds and unpacks the images once for all runs. The runs report a mistake in the scenario or the cluster. */

@@ -168,6 +168,11 @@ static int add_finding(struct tc_gate_files *g, const struct tc_finding_file *fi
     }
     tc_json_set(out, "can_try", json_boolean(can_try));
     tc_gate_hash_file(g, file->path);
+    for (size_t i = 0; i < file->command.count; i++) {
+        const char *word = tc_shell_word(&file->command, i), *suffix = strrchr(word, '.');
+        if (suffix && strcmp(suffix, ".lua") == 0)
+            tc_gate_hash_file(g, word);
+    }
     return json_array_append(known, out) == 0 ? 0 : tc_error_set(err, TC_EMEMORY, "out of memory");
 }
 

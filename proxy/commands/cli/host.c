@@ -7,6 +7,7 @@
 #include "lua/host/config/overrides.h"
 #include "lua/host/config/protocol_file.h"
 #include "lua/host/config/protocol_files.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/random.h"
 #include "proxy/nodes/running/running.h"
 #include "proxy/run/run.h"
@@ -22,7 +23,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define WORDS_MAX 1024
+#define WORDS_MAX     1024
+#define LIBRARY_DEPTH 3 /* as in probes/lib/scene.lua */
 
 /* ---- from words ---- */
 
@@ -199,18 +201,58 @@ json_t *tc_command_set_budget(const struct tc_arguments *a, json_t *spec, struct
     return status < 0 ? NULL : spec;
 }
 
+/* Hashes the Lua files up to `depth` levels below the directory, without the directory's own path. */
+static uint64_t hash_modules(const char *dir, int depth)
+{
+    uint64_t hash = 0;
+    FTS *tree = fts_open((char *[]){(char *)dir, NULL}, FTS_LOGICAL, tc_files_compare_entries);
+    for (FTSENT *entry; tree && (entry = fts_read(tree));) {
+        const char *path = entry->fts_path, *suffix = strrchr(entry->fts_name, '.');
+        uint64_t of_file;
+        if (entry->fts_info == FTS_D && entry->fts_level == depth)
+            (void)fts_set(tree, entry, FTS_SKIP);
+        if (entry->fts_info == FTS_F && suffix && strcmp(suffix, ".lua") == 0 &&
+            tc_decisions_content(&path, 1, &of_file, NULL) == 0)
+            hash = tc_random_mix(tc_random_mix_text(hash, entry->fts_name), of_file);
+    }
+    if (tree)
+        (void)fts_close(tree);
+    return hash;
+}
+
+uint64_t tc_command_hash_library(const char *lua_dir)
+{
+    return hash_modules(lua_dir, LIBRARY_DEPTH);
+}
+
+/* A script may load a module in the middle of a run, so all that it could load count. */
+uint64_t tc_command_hash_script(const char *path)
+{
+    char modules[TC_SUBPATH_MAX];
+    const char *slash = strrchr(path, '/');
+    uint64_t hash;
+    if (!*path || tc_decisions_content(&path, 1, &hash, NULL) < 0)
+        return 0;
+    (void)snprintf(modules, sizeof modules, "%.*slib", slash ? (int)(slash - path) + 1 : 0, path);
+    return tc_random_mix(hash, hash_modules(modules, 1));
+}
+
 int tc_command_hash_content(const struct tc_scenario *scenario, const char *lua_dir, uint64_t *hash,
                             struct tc_error *err)
 {
-    uint64_t of_scenario, of_cluster = 0, of_protocol = 0;
+    char attack[TC_PATH_MAX] = "";
     const struct tc_protocol *protocol = tc_protocol_find(scenario->cluster.protocol);
-    const char *cluster = scenario->cluster.path, *protocol_file = protocol ? tc_protocol_file_path(protocol) : "";
-    const int status = tc_run_content(scenario, lua_dir, &of_scenario, err);
+    const char *const paths[] = {scenario->path, scenario->cluster.path,
+                                 protocol ? tc_protocol_file_path(protocol) : ""};
+    const int status = scenario->attack[0] ? tc_script_find(lua_dir, "attacks", scenario->attack, attack, err) : 0;
     if (status < 0)
         return status;
-    (void)tc_decisions_content(&cluster, 1, &of_cluster, NULL); /* a directory of homes has no such hash */
-    (void)tc_decisions_content(&protocol_file, 1, &of_protocol, NULL);
-    *hash = tc_random_mix(tc_random_mix(tc_random_mix(*hash, of_scenario), of_cluster), of_protocol);
+    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+        uint64_t of_file = 0;
+        (void)tc_decisions_content(&paths[i], 1, &of_file, NULL); /* a directory of homes has no such hash */
+        *hash = tc_random_mix(*hash, of_file);
+    }
+    *hash = tc_random_mix(*hash, tc_command_hash_script(attack));
     return 0;
 }
 

@@ -184,11 +184,9 @@ static int hash_files(const struct tc_arguments *a, struct parts *p, struct tc_e
     const json_t *questions = json_object_get(p->spec, "questions");
     uint64_t hash = tc_plain_hash(json_object_get(json_object_get(p->spec, "map"), "base"));
     for (size_t i = 0; i < json_array_size(questions); i++) {
-        uint64_t of_probe = 0;
         const char *path = tc_json_string(json_array_get(questions, i), "path");
         if (!tc_json_is(json_array_get(questions, i + 1), "path", path))
-            (void)tc_decisions_content(&path, 1, &of_probe, NULL); /* it has just been loaded */
-        hash = tc_random_mix(hash, of_probe);
+            hash = tc_random_mix(hash, tc_command_hash_script(path));
     }
     const int status = tc_command_hash_content(&p->scenario, tc_command_lua_dir(a), &hash, err);
     tc_json_set(p->spec, "content", json_sprintf("%016llx", (unsigned long long)hash));

@@ -5,7 +5,9 @@
 #include "command.h"
 
 #include "lua/host/config/overrides.h"
+#include "lua/host/sandbox/declare.h"
 #include "proxy/base/files/files.h"
+#include "proxy/base/random.h"
 #include "proxy/run/run.h"
 #include "proxy/runner/sources/cells/cells.h"
 #include "proxy/runner/sources/draws/draws.h"
@@ -85,7 +87,8 @@ static json_t *hash_setting(const struct tc_arguments *a, const json_t *spec)
     static const enum tc_option_id lengths[] = {
         TC_OPTION_RUNS, TC_OPTION_TIMES,  TC_OPTION_STOP_AFTER, TC_OPTION_KEEP_GOING, TC_OPTION_FIND_ONLY,
         TC_OPTION_LIVE, TC_OPTION_CORPUS, TC_OPTION_KEEP_FILES, TC_OPTION_LUA_DIR,    TC_OPTION_COUNT};
-    json_auto_t *words = json_pack("[s, O?]", TC_VERSION, json_object_get(spec, "content"));
+    json_auto_t *words =
+        json_pack("[s, O?, O?]", TC_VERSION, json_object_get(spec, "content"), json_object_get(spec, "modules"));
     tc_command_add_words(a, lengths, words);
     return json_sprintf("%016" PRIx64, tc_plain_hash(words));
 }
@@ -144,11 +147,18 @@ static const char *get_planned(const json_t *head, const char *key)
     return tc_json_string(json_object_get(head, "plan"), key);
 }
 
+/* Adds `modules` to the spec, which is a hash of the library and of the files that `load` has read. */
 static int describe_command(struct command *c, tc_describe_fn *describe, struct tc_error *err)
 {
     json_decref(c->request.spec);
+    (void)tc_declare_take_load_hash(); /* a resumed command is described twice */
     c->request.spec = tc_command_set_budget(&c->arguments, describe(&c->arguments, err), err);
-    return c->request.spec ? name_folder(c, err) : err->code;
+    if (!c->request.spec)
+        return err->code;
+    const uint64_t of_library = tc_command_hash_library(tc_command_lua_dir(&c->arguments));
+    tc_json_set(c->request.spec, "modules",
+                json_sprintf("%016" PRIx64, tc_random_mix(of_library, tc_declare_take_load_hash())));
+    return name_folder(c, err);
 }
 
 static int check_resumed(const struct command *c, const json_t *head, struct tc_error *err)

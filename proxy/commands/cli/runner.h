@@ -58,7 +58,11 @@ void tc_command_set_seed(json_t *spec, uint64_t seed, const char *date);
 json_t *tc_command_set_budget(const struct tc_arguments *a, json_t *spec, struct tc_error *err);
 /* The secret values of the options, as `withheld` of a batch has them. The caller releases the object. */
 json_t *tc_command_list_withheld(const struct tc_arguments *a);
-/* Mixes the files of a scenario, its cluster and its attack into *hash. TC_EIO, TC_ENOT_FOUND. */
+/* A hash of the library's Lua files, which does not depend on where the library is. */
+uint64_t tc_command_hash_library(const char *lua_dir);
+/* A hash of an attack or a probe, and of the modules in lib/ beside it. 0: the file cannot be read. */
+uint64_t tc_command_hash_script(const char *path);
+/* Mixes the files of a scenario, its cluster, its protocol and its attack into *hash. TC_ENOT_FOUND. */
 int tc_command_hash_content(const struct tc_scenario *scenario, const char *lua_dir, uint64_t *hash,
                             struct tc_error *err);
 /* What a run of this cluster needs in this world. A live one needs the machine. */
