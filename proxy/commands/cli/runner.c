@@ -44,6 +44,7 @@ struct command {
     struct tc_test_ledger ledger;
     char folder[FOLDER_MAX], ending[48], dir[TC_PATH_MAX];
     char outdated[24]; /* the other build that this shard has tested before in its folder; "": none */
+    bool has_date;     /* --date was given, now or before the command was resumed */
 };
 
 /* ---- options ---- */
@@ -189,6 +190,7 @@ static int resume_command(struct command *c, tc_describe_fn *describe, struct tc
     if (status < 0 || (status = read_ledger(c, c->dir, err)) < 0)
         return status;
     const json_t *head = json_array_get(c->ledger.heads, 0);
+    c->has_date |= tc_json_true(head, "has_date");
     if (!values[TC_OPTION_SEED])
         values[TC_OPTION_SEED] = get_planned(head, "seed");
     if (!values[TC_OPTION_DATE] && tc_json_has(c->request.spec, "date") && *get_planned(head, "date"))
@@ -285,6 +287,9 @@ static int begin_ledger(struct command *c, struct tc_error *err)
         json_pack("{s:o, s:o, s:o, s:o, s:i, s:i, s:O*}", "plan", plan, "command", tc_json_text(line), "setting",
                   hash_setting(a, c->request.spec), "out", json_string_nocheck(c->request.out_dir), "shard",
                   (int)c->request.shard, "shards", (int)c->request.shards, "known", tc_known_get_all());
+    if (tc_known_path() && !tc_known_get_all()) /* even an empty --known lets a run go on past a broken rule */
+        tc_json_set(head, "known", json_object());
+    tc_json_set(head, "has_date", json_boolean(c->has_date));
     tc_json_set_text(head, "outdated", c->outdated);
     tc_json_set(head, "is_shard", json_boolean(tc_arguments_has(a, TC_OPTION_SHARD)));
     return head ? tc_test_ledger_begin(&c->ledger, c->dir, head, err) : tc_error_set(err, TC_EMEMORY, "out of memory");
@@ -293,7 +298,7 @@ static int begin_ledger(struct command *c, struct tc_error *err)
 static struct command *open_command(const struct tc_arguments *a)
 {
     static struct command command; /* large */
-    command = (struct command){.arguments = *a};
+    command = (struct command){.arguments = *a, .has_date = tc_arguments_has(a, TC_OPTION_DATE)};
     command.request = (struct tc_runner_request){.sources = sources,
                                                  .ledger = &command.ledger,
                                                  .dir = command.dir,
@@ -342,32 +347,56 @@ int tc_command_run_tests(const struct tc_arguments *a, tc_describe_fn *describe,
 
 /* ---- merging ---- */
 
-/* The value of --times or --runs, which `setting` leaves out. */
-static int64_t count_planned(const json_t *head)
+/* The shard with which the others are compared: the first that was given a --date, or else the first of all. */
+static const json_t *choose_reference(const json_t *heads)
 {
-    const json_t *plan = json_object_get(head, "plan");
-    return tc_json_integer(plan, tc_json_has(plan, "times") ? "times" : "runs");
+    TC_JSON_EACH (head, heads)
+        if (tc_json_true(head, "has_date"))
+            return head;
+    return json_array_get(heads, 0);
+}
+
+static bool is_same_member(const json_t *one, const json_t *other, const char *key)
+{
+    const json_t *a = json_object_get(one, key), *b = json_object_get(other, key);
+    return (!a && !b) || json_equal(a, b);
+}
+
+/* A merge plays the plan of one shard, so the others must agree in all that decides the verdict. The default date may
+ * differ, because it depends on when a shard was started. NULL: they agree. */
+static const char *find_difference(const json_t *head, const json_t *reference)
+{
+    const json_t *plan = json_object_get(head, "plan"), *other = json_object_get(reference, "plan");
+    if (!is_same_member(head, reference, "setting"))
+        return "options or files";
+    if (!is_same_member(head, reference, "shards"))
+        return "number of shards";
+    if (!is_same_member(plan, other, "seed"))
+        return "seed";
+    if (!is_same_member(plan, other, "times") || !is_same_member(plan, other, "runs") ||
+        !is_same_member(plan, other, "passes"))
+        return "number of runs";
+    if (!is_same_member(plan, other, "stop_after"))
+        return "--stop-after or --keep-going";
+    if (!is_same_member(head, reference, "known"))
+        return "--known";
+    if (tc_json_true(reference, "has_date") && !is_same_member(plan, other, "date"))
+        return "--date";
+    return NULL;
 }
 
 static int check_shard(const json_t *heads, const json_t *head, json_t *by_shard, struct tc_error *err)
 {
     char number[24];
-    const char *dir = tc_json_string(head, "dir"), *build = get_planned(head, "build"), *difference = NULL;
-    const json_t *first = json_array_get(heads, 0), *newer = *build ? tc_json_find(heads, "outdated", build) : NULL;
+    const char *dir = tc_json_string(head, "dir"), *build = get_planned(head, "build");
+    const json_t *reference = choose_reference(heads), *newer = *build ? tc_json_find(heads, "outdated", build) : NULL;
+    const char *difference = find_difference(head, reference);
     if (newer)
         return tc_error_set(err, TC_EUSAGE, "%s has tested an earlier build than %s; run that shard again", dir,
                             tc_json_string(newer, "dir"));
-    if (count_planned(head) != count_planned(first)) /* the first one's plan would leave out tests of the other */
-        difference = "number of runs";
-    if (!tc_json_is(json_object_get(head, "plan"), "seed", get_planned(first, "seed")))
-        difference = "seed";
-    if (!json_equal(json_object_get(head, "shards"), json_object_get(first, "shards")))
-        difference = "number of shards";
-    if (!json_equal(json_object_get(head, "setting"), json_object_get(first, "setting")))
-        difference = "options or files";
     if (difference)
         return tc_error_set(err, TC_EUSAGE, "%s and %s are not of one command: they differ in their %s", dir,
-                            tc_json_string(first, "dir"), difference);
+                            tc_json_string(reference, "dir"), difference);
     (void)snprintf(number, sizeof number, "%" PRId64, tc_json_integer(head, "shard"));
     if (tc_json_has(by_shard, number))
         return tc_error_set(err, TC_EUSAGE, "%s: shard %s is there twice", dir, number);
