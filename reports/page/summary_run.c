@@ -97,14 +97,16 @@ void tc_summary_of_finding(struct tc_summary *summary, const json_t *finding)
 }
 
 /* The names are applied at once, because tc_names_apply leaves alone whatever follows the quoted output of a crash. */
-static void add_traitors(struct tc_summary *summary, const json_t *result)
+static void add_traitors(struct tc_summary *summary, const json_t *result, const json_t *finding)
 {
-    const json_t *traitors = json_object_get(result, "traitors");
+    const json_t *traitors = json_object_get(result, "traitors"), *signed_for = json_object_get(finding, "signed_for");
     TC_AUTO(tc_buf) named = {0};
     char nodes[NODES_BYTES];
     /* The map of reactions makes all replicas traitors, only to have their keys. */
     const size_t replicas = (size_t)tc_json_integer(json_object_get(result, "cluster"), "replicas");
     if (json_array_size(traitors) == 0 || json_array_size(traitors) == replicas)
+        return;
+    if (json_is_array(signed_for) && json_array_size(signed_for) == 0) /* the finding then needs no traitor */
         return;
     tc_names_apply(tc_names_of(result), tc_json_node_list(traitors, nodes, sizeof nodes), &named);
     add_sentence(&summary->happened, "the %s %s", json_array_size(traitors) == 1 ? "traitor was" : "traitors were",
@@ -225,7 +227,7 @@ static void explain_finding(struct tc_summary *summary, const json_t *result, co
     if (is_first && lack && tc_story_is_halt(result))
         add_sentence(&summary->happened, "replica %d lacks %s", (int)tc_json_integer(waiting, "replica"), lack);
     if (!is_first || !tc_json_true(first, "unprovoked"))
-        add_traitors(summary, result);
+        add_traitors(summary, result, finding);
     if (is_first && tc_json_is(first, "oracle", "replica-progress"))
         tc_page_add_quote(&summary->happened, tc_page_find_accused(result));
 }

@@ -95,7 +95,7 @@ static void prefer_stored_run(const char *dir, struct tc_found *found)
 static void add_finding(const json_t *result, const json_t *v, const char *dir, struct tc_found_list *list)
 {
     const int64_t cause = tc_json_integer(v, "cause");
-    const bool needs_none = tc_json_true(v, "without_attack") || cause == TC_HUNT_NETWORK;
+    const bool needs_none = tc_violation_is_without_traitor(v);
     json_auto_t *commands = list_commands(result, v, dir);
     TC_AUTO(tc_buf) path = {0};
     struct tc_found found = {0};
@@ -262,7 +262,7 @@ void tc_violations_list_tests(struct tc_view *view)
 
 void tc_violation_add_section(struct tc_doc *root, const struct tc_view *view, const json_t *v)
 {
-    const size_t traitors = json_array_size(json_object_get(v, "traitors"));
+    const size_t traitors = tc_violation_is_without_traitor(v) ? 0 : json_array_size(json_object_get(v, "traitors"));
     json_auto_t *run = describe_violation(view, v);
     TC_AUTO(tc_buf) title = {0};
     tc_buf_add(&title, tc_json_string(v, "oracle"));

@@ -218,8 +218,9 @@ static void a_stored_hunt_lists_its_findings_and_waived_causes(void **state)
     TC_AUTO(tc_found_list) list = {0};
     assert_int_equal(judge(hunt), 0);
     add_violation(hunt, "bounded-recovery", "in-view-change");
-    set(add_violation(hunt, "crashes", "a"), "'last_words': 'bad CRC', 'faults': '', 'cause': 2, 'traitors': [2],"
-                                             "'attack_command': 'turncoat run attack.lua', 'minimal': true");
+    set(add_violation(hunt, "crashes", "a"),
+        "'last_words': 'bad CRC', 'faults': '', 'cause': 2, 'traitors': [2],"
+        "'attack_command': 'turncoat run attack.lua', 'minimal': true, 'shrunk': 1");
     tc_result_list_findings(hunt, dir, &list);
     assert_int_equal(list.count, 3);
     const struct tc_found *halt = tc_found_get(&list, "bounded-recovery/in-view-change");
@@ -314,12 +315,14 @@ static void reports_name_the_cause(void **state)
         {"'cause': 2, 'honest': [4, 20]", "4 of 20 runs without the traitor", "suffices"},
         {"'cause': 2", "needs a traitor", "runs without"},
         {"'cause': 1", "network alone suffices, without a traitor; shrunk from 9 faults to 2", "needs a traitor"},
+        {"'cause': 2, 'traitors': [1], 'without_attack': true", "agreement, with no traitor", "(traitor"},
+        {"'cause': 2, 'traitors': [1], 'shrunk': 0", "It needs no traitor", "(traitor"},
         {"'cause': 9", "not examined", "shrunk from"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         json_auto_t *hunt = make_hunt();
-        set(set(add_violation(hunt, "agreement", ""), cases[i].members),
-            "'stored': true, 'minimal': true, 'decisions': 9, 'shrunk': 2");
+        set(set(add_violation(hunt, "agreement", ""), "'stored': true, 'minimal': true, 'decisions': 9, 'shrunk': 2"),
+            cases[i].members);
         assert_non_null(strstr(show(hunt, true), cases[i].sent));
         assert_null(strstr(show(hunt, true), cases[i].never));
     }
