@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-enum { ASKED = 1, PAUSED = 2, IN_POD = 4, EARLY = 8 };
+enum { ASKED = 1, PAUSED = 2, IN_POD = 4, EARLY = 8, PROXY = 16 };
 
 static const struct {
     int status;
@@ -55,6 +55,13 @@ static const struct {
     {-SIGABRT, TC_ENDER_UNKNOWN, PAUSED, TC_EXIT_UNKNOWN},
     {-SIGABRT, TC_ENDER_UNKNOWN, 0, TC_EXIT_CRASHED},
     {-SIGSEGV, TC_ENDER_UNKNOWN, PAUSED, TC_EXIT_CRASHED},
+
+    {1, TC_ENDER_NONE, PROXY, TC_EXIT_UNKNOWN},
+    {-SIGTERM, TC_ENDER_NONE, PROXY, TC_EXIT_UNKNOWN},
+    {-SIGKILL, TC_ENDER_LIMIT, PROXY, TC_EXIT_UNKNOWN},
+    {-SIGSEGV, TC_ENDER_UNKNOWN, PROXY, TC_EXIT_UNKNOWN},
+    {-SIGKILL, TC_ENDER_OPERATOR, PROXY, TC_EXIT_STOPPED},
+    {1, TC_ENDER_NONE, PROXY | EARLY, TC_EXIT_STOPPED},
 };
 
 static void facts_decide_the_cause(void **state)
@@ -65,6 +72,7 @@ static void facts_decide_the_cause(void **state)
             .is_asked = rows[i].flags & ASKED,
             .was_paused = rows[i].flags & PAUSED,
             .may_be_probed = rows[i].flags & IN_POD,
+            .is_proxy = rows[i].flags & PROXY,
             .is_set_up = !(rows[i].flags & EARLY),
         });
         if (verdict.cause != rows[i].cause)

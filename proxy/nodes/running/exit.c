@@ -63,5 +63,8 @@ struct tc_exit_verdict tc_exit_judge(const struct tc_exit_facts *facts)
         return (struct tc_exit_verdict){TC_EXIT_ASKED, ""};
     if (!facts->is_set_up)
         return (struct tc_exit_verdict){TC_EXIT_STOPPED, "the run had not begun"};
+    if (facts->is_proxy && facts->ending.ender != TC_ENDER_OPERATOR)
+        return (struct tc_exit_verdict){TC_EXIT_UNKNOWN,
+                                        "it was only a proxy, and the replica behind it may still run"};
     return judge_ending(facts);
 }

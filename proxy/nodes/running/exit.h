@@ -11,6 +11,7 @@ struct tc_exit_facts {
     bool is_asked;      /* turncoat had ordered its end */
     bool was_paused;    /* by turncoat, at any time */
     bool may_be_probed; /* it ran in a pod, and only its relay has told of the end */
+    bool is_proxy;      /* the process only forwarded the port of the replica, whose own process is not known */
     bool is_set_up;     /* false: the run still waits for the operator to configure and restart the replicas */
 };
 

@@ -45,6 +45,7 @@ static void record_exit(struct tc_running_replica *replica, struct tc_ending end
         ending.status = replica->exit.ending.status;
     replica->has_exit = replica->exit.is_set_up = true;
     replica->exit.ending = ending;
+    replica->exit.is_proxy = replica->is_behind_proxy;
     replica->exit.may_be_probed = !is_of_engine && replica->location.way == TC_WAY_KUBERNETES;
     replica->exit_ns = tc_loop_clock_ns() + find_exit_delay_ns(replica);
 }
