@@ -189,6 +189,7 @@ struct tc_call {
     const struct tc_nodeset *recovered;       /* were seen to work after their latest TC_ON_SIDE or MOVE; may be NULL */
     const struct tc_mishaps *mishaps;         /* NULL: there were none */
     const char *const *cannot;                /* as of tc_engine_set_limits; NULL: the world has no processes */
+    uint64_t (*find_timer_ns)(uint16_t node); /* as in struct tc_machines; NULL: the world does not know the timers */
 };
 
 /* What the events since the attack began say of a replica. */

@@ -48,6 +48,8 @@ struct tc_machines {
     void (*reset_disk)(uint16_t node);
     /* The state of outages (outage.h), which the driver may change in place. */
     struct tc_outage *(*get_outage)(void);
+    /* The time from now until the first timer or timed wait of the node's processes ends; TC_NEVER_NS: it has none. */
+    uint64_t (*find_timer_ns)(uint16_t node);
 };
 
 #endif

@@ -179,6 +179,11 @@ void tc_engine_set_sides(struct tc_engine *e, const struct tc_sides *sides)
     e->sides = sides;
 }
 
+void tc_engine_set_timers(struct tc_engine *e, uint64_t (*find_timer_ns)(uint16_t node))
+{
+    e->find_timer_ns = find_timer_ns;
+}
+
 static struct tc_call make_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc_message *m,
                                 const struct tc_observation *observation, uint64_t token)
 {
@@ -208,7 +213,8 @@ static struct tc_call make_call(struct tc_engine *e, enum tc_call_kind kind, con
                             .phase = e->phase,
                             .sides = e->sides,
                             .recovered = &e->recovered,
-                            .cannot = e->cannot};
+                            .cannot = e->cannot,
+                            .find_timer_ns = e->find_timer_ns};
 }
 
 static bool call_handler(struct tc_engine *e, const struct tc_call *call)

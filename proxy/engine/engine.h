@@ -213,6 +213,9 @@ void tc_engine_set_limits(struct tc_engine *e, const char *const *cannot);
 /* Names the side services: an entry for each replica, borrowed as long as the engine. NULL: there are none. */
 void tc_engine_set_sides(struct tc_engine *e, const struct tc_sides *sides);
 
+/* Lets scripts ask for the replicas' timers, by the function of that name in struct tc_machines. */
+void tc_engine_set_timers(struct tc_engine *e, uint64_t (*find_timer_ns)(uint16_t node));
+
 /* Names the replicas that the world does not start with the others. Call it before the first step. */
 void tc_engine_set_late(struct tc_engine *e, const struct tc_nodeset *late);
 /* True if the replica is one of those, and its start has not been ordered yet. False for NULL. */

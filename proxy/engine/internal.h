@@ -296,11 +296,12 @@ struct tc_engine {
     const char *const *cannot;          /* tc_engine_set_limits; NULL: not called */
     struct tc_engine_machine *machines; /* machine.c: one for each replica; NULL until the attack changes one */
     const struct tc_sides *sides;       /* tc_engine_set_sides */
-    struct tc_engine_side *side_faults; /* side.c: one for each replica; NULL until the attack needs one */
-    struct tc_nodeset recovered;        /* as in struct tc_call */
-    struct tc_engine_outage *outage;    /* outage.c; NULL until the first outage */
-    uint64_t settle_ns;                 /* when the next repaired machine stops counting as faulty; TC_NEVER_NS: none */
-    struct tc_nodeset restart_due;      /* got a disk error, and no restart was ordered since its disk works again */
+    uint64_t (*find_timer_ns)(uint16_t node); /* tc_engine_set_timers */
+    struct tc_engine_side *side_faults;       /* side.c: one for each replica; NULL until the attack needs one */
+    struct tc_nodeset recovered;              /* as in struct tc_call */
+    struct tc_engine_outage *outage;          /* outage.c; NULL until the first outage */
+    uint64_t settle_ns;            /* when the next repaired machine stops counting as faulty; TC_NEVER_NS: none */
+    struct tc_nodeset restart_due; /* got a disk error, and no restart was ordered since its disk works again */
     struct tc_faulty_handshake handshake_faults[TC_HANDSHAKE_FAULTS_MAX];
     bool traitors_acted; /* a traitor has caused a fault */
     bool traitors_spoke; /* a traitor's message to a replica was not dropped */

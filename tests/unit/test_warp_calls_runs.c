@@ -52,6 +52,24 @@ static void an_offset_moves_the_wall_clock_of_a_node_and_its_children(void)
     check_passed(WARP_HOUR);
 }
 
+static void watch_timers(pid_t node)
+{
+    check_equal(tc_warp_machines.find_timer_ns(1), TC_NEVER_NS);
+    for (int hour = 0; hour < 2; hour++) {
+        warp_sleep(WARP_HOUR / 4);
+        check_range((int64_t)tc_warp_machines.find_timer_ns(0) - WARP_HOUR * 3 / 4, -WARP_SLACK, WARP_SLACK);
+        warp_sleep(WARP_HOUR * 3 / 4);
+    }
+}
+
+static void the_host_knows_the_first_timer_or_sleep_of_a_node(void)
+{
+    alarm(2 * 3600);
+    signal(SIGALRM, SIG_IGN);
+    warp_sleep(WARP_HOUR);
+    warp_sleep(2 * WARP_HOUR);
+}
+
 static void end_drift_in_an_hour(pid_t node)
 {
     set_machine_later(WARP_HOUR, (struct tc_machine){0});
@@ -449,6 +467,7 @@ int main(void)
                   .machine = {.offset_ns = -24 * WARP_HOUR}),
         WARP_CASE(drift_speeds_up_all_timers, .host = end_drift_in_an_hour, .machine = {.drift_ppm = 4000000}),
         WARP_CASE(a_step_moves_only_deadlines_on_the_wall_clock, .host = step_twice),
+        WARP_CASE(the_host_knows_the_first_timer_or_sleep_of_a_node, .host = watch_timers),
         WARP_CASE(a_slow_node_pays_for_each_turn, .host = count_slow_turns, .machine = {.turn_ns = WARP_SECOND}),
         WARP_CASE(a_mended_node_is_fast_at_once, .host = mend_processor_soon, .machine = {.turn_ns = 80 * WARP_SECOND}),
         WARP_CASE(a_woken_thread_stays_awake_when_its_machine_changes, .host = change_machine_and_continue),

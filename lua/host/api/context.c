@@ -278,6 +278,19 @@ static int context_unsent(lua_State *L)
     return 2;
 }
 
+/* c:next_timer(replica) */
+static int context_next_timer(lua_State *L)
+{
+    const struct tc_call *call = tc_script_running(L)->call;
+    const uint16_t node = tc_lua_node(L, 2);
+    const uint64_t left_ns = call->find_timer_ns ? call->find_timer_ns(node) : TC_NEVER_NS;
+    if (left_ns == TC_NEVER_NS)
+        lua_pushnil(L);
+    else
+        lua_pushnumber(L, (lua_Number)left_ns / 1e9);
+    return 1;
+}
+
 /* c:traitor(node): that replica. If it is elsewhere, or if votes have weights, the most suitable one from there on. */
 static int context_traitor(lua_State *L)
 {
@@ -503,6 +516,7 @@ void tc_api_context_open(lua_State *L)
                                        {"is_connected", context_is_connected},
                                        {"is_answer", context_is_answer},
                                        {"unsent", context_unsent},
+                                       {"next_timer", context_next_timer},
                                        {"is_traitor", context_is_traitor},
                                        {"traitor", context_traitor},
                                        {"victim", context_victim},

@@ -279,6 +279,8 @@ int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)
         cannot[action] = find_obstacle(nodes, action);
     tc_engine_set_limits(nodes->session->engine, cannot);
     tc_engine_set_sides(nodes->session->engine, tc_run_list_sides(nodes));
+    if (nodes->machines)
+        tc_engine_set_timers(nodes->session->engine, nodes->machines->find_timer_ns);
     return result < 0 ? result : tc_run_joins_open(nodes, err);
 }
 

@@ -205,6 +205,8 @@ static enum tc_warp_next on_command(struct tc_warp_thread *t)
     }
     if (t->args[1] == COMMAND_RESET_DISK)
         tc_warp_reset_disk(node->id);
+    if (t->args[1] == COMMAND_FIND_TIMER)
+        tc_warp.shared->timer_ns = tc_warp_find_timer_ns(node);
     tc_warp_answer(t, 0);
     if (t->args[1] != COMMAND_POWER_OFF)
         return GO_ON;

@@ -360,6 +360,8 @@ void tc_warp_interrupt_sleep(struct tc_warp_thread *t);
 
 /* Fires the timers that are due; true if there were any. *next_ns: the next one, or NEVER. */
 bool tc_warp_fire_timers(int64_t *next_ns);
+/* As tc_machines.find_timer_ns. */
+uint64_t tc_warp_find_timer_ns(const struct tc_warp_node *node);
 /* At exit all; at exec those of timer_create. */
 void tc_warp_forget_timers(const struct tc_warp_process *p, bool all);
 /* Whether a timerfd has expirations that the kernel does not know yet. Reads must then trap. */

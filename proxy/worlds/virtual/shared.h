@@ -36,6 +36,7 @@ struct tc_warp_shared {
     volatile bool is_suspended; /* the caller is */
     struct tc_machine machine;  /* argument of COMMAND_SET_MACHINE */
     uint64_t effects[TC_NODES_MAX][TC_MACHINE_PARTS];
+    uint64_t timer_ns; /* result of COMMAND_FIND_TIMER */
     bool tracks_disks, has_attack_begun;
     enum tc_how how; /* argument of COMMAND_POWER_OFF */
     bool is_trial;   /* likewise: that loss is one of tc_warp.trial */
@@ -64,7 +65,8 @@ enum tc_warp_command {
     COMMAND_SET_MACHINE,
     COMMAND_END_RECORD,
     COMMAND_POWER_OFF,
-    COMMAND_RESET_DISK
+    COMMAND_RESET_DISK,
+    COMMAND_FIND_TIMER
 };
 
 #endif

@@ -226,6 +226,29 @@ bool tc_warp_fire_timers(int64_t *next_ns)
     return has_fired;
 }
 
+/* Go's monitor wakes for the runtime's chores, and not for a timer of the program. */
+static bool has_timed_wait(const struct tc_warp_thread *t)
+{
+    const bool is_waiting = t->state == SLEEPING || t->state == ON_FUTEX || t->state == ON_FILES;
+    return is_waiting && t->deadline.at_ns != NEVER && !t->is_monitor;
+}
+
+uint64_t tc_warp_find_timer_ns(const struct tc_warp_node *node)
+{
+    int64_t first_ns = NEVER;
+    for (size_t i = 0; i < timer_count; i++)
+        if (timers[i].process->node == node && get_due_ns(&timers[i]) < first_ns)
+            first_ns = get_due_ns(&timers[i]);
+    for (uint32_t i = 0; i < tc_warp.thread_count; i++) {
+        const struct tc_warp_thread *t = tc_warp.threads[i];
+        if (t->process->node == node && has_timed_wait(t) && t->due_ns < first_ns)
+            first_ns = t->due_ns;
+    }
+    if (first_ns == NEVER)
+        return TC_NEVER_NS;
+    return first_ns > tc_warp.now_ns ? (uint64_t)(first_ns - tc_warp.now_ns) : 0;
+}
+
 /* ---- setting and reading ---- */
 
 static int64_t get_left_ns(const struct timer *timer)

@@ -201,8 +201,14 @@ static struct tc_outage *get_outage(void)
     return &tc_warp.shared->outage;
 }
 
-const struct tc_machines tc_warp_machines = {set_machine,  count_effects, begin_attack, power_off, take_loss,
-                                             set_point_fd, get_point,     reset_disk,   get_outage};
+static uint64_t find_timer_ns(uint16_t node)
+{
+    command(COMMAND_FIND_TIMER, node);
+    return tc_warp.shared->timer_ns;
+}
+
+const struct tc_machines tc_warp_machines = {set_machine,  count_effects, begin_attack, power_off,  take_loss,
+                                             set_point_fd, get_point,     reset_disk,   get_outage, find_timer_ns};
 
 static int draw_bytes(unsigned char *bytes, int size)
 {
