@@ -246,6 +246,7 @@ static bool justification_init(struct tc_oracle *o)
         return true;
     struct tc_protocol_env own = env->protocol_env; /* justifiers copy it */
     own.protocol = env->protocol;
+    own.byzantine = &env->faults->signed_for;
     o->justifier = env->protocol->justifier->create(&own, take_breach, o);
     return o->justifier != NULL;
 }

@@ -14,6 +14,7 @@
 #define LOCKS_KEPT     8    /* of one replica, where blocks form a chain */
 #define EPOCHS_KEPT    4    /* with tc_rules.has_epochs */
 #define EARLY_KEPT     512  /* the latest offered votes without a view, or with an unknown name */
+#define CASTS_KEPT     16   /* the latest votes of one replica */
 #define VIEW_ANY       UINT64_MAX
 
 /* A step of a replica, taken or only supposed. */
@@ -120,6 +121,11 @@ struct request {
     uint64_t view; /* 0: there was none */
 };
 
+/* A vote that a replica's process has sent, as two hashes. */
+struct cast {
+    uint64_t signature, content;
+};
+
 struct replica {
     bool is_started;                   /* the start of its process was observed */
     bool is_wiped;                     /* it may have lost its votes; never set with rounds, which begin anew */
@@ -143,6 +149,8 @@ struct replica {
     struct place pending;
     struct request requests[TC_REPLICAS_MAX]; /* by peer */
     uint64_t voted_below[TC_PHASE_COUNT]; /* 1 + the highest view of a vote that was a message of its own; 0: none */
+    struct cast casts[CASTS_KEPT];        /* a ring */
+    uint64_t cast_count;
 };
 
 /* The part of a premise that was not met, and what the replica had of it. */
@@ -278,6 +286,9 @@ struct reading tc_rules_read(struct tc_justifier *j, const struct tc_message *m,
 
 /* The step that the statement is, or that its signers took; 0: the rules have no use for it. */
 uint32_t tc_rules_step(const struct tc_justifier *j, const struct tc_statement *s);
+
+/* Records a statement of its own that the replica's process has sent. */
+void tc_rules_note_cast(struct tc_justifier *j, uint16_t replica, const struct tc_statement *s);
 
 /* The replicas for which the index-th statement counts. */
 struct voices tc_rules_voices(struct tc_justifier *j, struct reading *r, uint32_t index);

@@ -103,6 +103,45 @@ static struct voices read_signers(struct tc_justifier *j, struct reading *r, uin
     return voices;
 }
 
+static uint64_t fold_value(uint64_t hash, const struct tc_value *value)
+{
+    return value->state == TC_VALUE_BYTES ? tc_random_fold_bytes(hash, (struct tc_slice){value->bytes, TC_VALUE_SIZE})
+                                          : hash;
+}
+
+static struct cast hash_cast(const struct tc_justifier *j, const struct tc_statement *s)
+{
+    const bool has_own_view = j->reader->is_complete || !j->reader->lacks_view(j->protocol, s);
+    const uint64_t place = tc_random_mix(has_own_view ? s->view : 0, s->sequence);
+    return (struct cast){.signature = tc_random_fold_bytes(1, s->signature),
+                         .content = fold_value(tc_random_mix(place, tc_rules_step(j, s)), &s->value)};
+}
+
+void tc_rules_note_cast(struct tc_justifier *j, uint16_t replica, const struct tc_statement *s)
+{
+    struct replica *r = &j->replicas[replica];
+    if (s->kind == TC_KIND_VOTE && s->signature.len > 0)
+        r->casts[r->cast_count++ % CASTS_KEPT] = hash_cast(j, s);
+}
+
+/* Whether an attack has made this vote of a correct replica from another one, whose signature fits both. A traitor can
+ * do that if the signed bytes leave out the phase or the slot. The replica has not cast it, although it verifies. */
+static bool is_borrowed(const struct tc_justifier *j, const struct tc_message *m, uint32_t index)
+{
+    const struct tc_statement *s = &m->statements[index];
+    const bool is_made_vote = m->touched && index == 0 && s->kind == TC_KIND_VOTE && s->signature.len > 0;
+    if (!is_made_vote || (j->env.byzantine && tc_nodeset_has(j->env.byzantine, s->signer)))
+        return false;
+    const struct cast vote = hash_cast(j, s), *casts = j->replicas[s->signer].casts;
+    bool has_signed_other = false;
+    for (const struct cast *cast = casts; cast < casts + CASTS_KEPT; cast++) {
+        if (cast->signature == vote.signature && cast->content == vote.content)
+            return false;
+        has_signed_other |= cast->signature == vote.signature;
+    }
+    return has_signed_other;
+}
+
 /* The unsigned proposals in a new view are its sender's. */
 static uint16_t find_signer(const struct tc_message *m, const struct tc_statement *s)
 {
@@ -122,7 +161,7 @@ struct voices tc_rules_voices(struct tc_justifier *j, struct reading *r, uint32_
     const bool is_vouched = index == 0 && signer == r->m->from && is_listed(&j->rules->lazy, tc_rules_step(j, s));
     if (signer >= j->n) /* a stranger's signature that turncoat made is no member's */
         voices.is_vague = !r->is_checked || s->signature.len == 0;
-    else if (is_vouched || is_genuine(j, r, index))
+    else if ((is_vouched || is_genuine(j, r, index)) && !is_borrowed(j, r->m, index))
         justify_add(&voices.signers, signer);
     return voices;
 }
@@ -201,12 +240,6 @@ static void read_block(struct tc_justifier *j, struct reading *r, uint32_t index
     block->has_parent_view = j->protocol->parent_view && j->protocol->parent_view(j->protocol, s, &block->parent_view);
     block->has_parent = index == 0 && j->protocol->parent && j->protocol->parent(j->protocol, r->m, &block->parent) &&
                         block->parent.state == TC_VALUE_BYTES;
-}
-
-static uint64_t fold_value(uint64_t hash, const struct tc_value *value)
-{
-    return value->state == TC_VALUE_BYTES ? tc_random_fold_bytes(hash, (struct tc_slice){value->bytes, TC_VALUE_SIZE})
-                                          : hash;
 }
 
 static uint64_t fold_block(const struct block *block)

@@ -299,6 +299,7 @@ static void judge_step(struct tc_justifier *j, struct place *at, struct reading 
         return; /* it passes another's proposal on */
     if (b)
         justify_add(&b->sent, at->replica);
+    tc_rules_note_cast(j, at->replica, at->statement);
     if (TC_STEP_KIND(at->step) == TC_KIND_VOTE && !judge_window(j, at))
         return;
     if (!is_change)

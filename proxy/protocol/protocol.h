@@ -95,6 +95,7 @@ struct tc_protocol_env {
     uint16_t (*leader)(const struct tc_cluster *cluster, uint64_t view);
     const struct tc_powers *powers;     /* NULL: every replica has one vote */
     const struct tc_protocol *protocol; /* for what knows only its class (rpc.h); may be NULL */
+    const struct tc_nodeset *byzantine; /* for justifiers: tc_faults.signed_for, as it changes; NULL: it is empty */
     bool is_passive;                    /* a log line may be observed before the messages that caused it */
 };
 

@@ -96,7 +96,8 @@ local function relabel(_, b)
   if b.vote:has("value") and (not m:has("value") or m.value == NIL) then
     return nil, "each phase has its own field for the value"
   end
-  if m:verify() or not b.vote:verify() then return nil, "no signature covers the phase" end
+  if not b.vote:verify() then return nil, "the vote has no signature" end
+  if m:verify() then return nil, "no signature covers the phase, which the attack `experiments` exploits" end
   return m
 end
 
