@@ -9,9 +9,11 @@ local IS_KEPT = { propose = true, vote = true, view_change = true, checkpoint = 
 
 local young, old, count, bytes = {}, {}, 0, 0 -- two generations of messages by key, and the size of the young one
 local first = {} -- by type and author
+local has_crossed = {} -- by type
 
-local function make_key(m, author)
-  local subject = m.kind == "view_change" and m.type or m:has("value") and m.value
+-- A protocol may have several types of view change. `type` is the one that is meant, or "any".
+local function make_key(m, author, type)
+  local subject = m.kind == "view_change" and type or m:has("value") and m.value
   return ("%s %s %s %s %s %d"):format(
     m.kind,
     m.phase,
@@ -25,22 +27,24 @@ end
 ---Keeps the message, unless it is known.
 ---@param m Message that of the handler
 function heard.note(m)
-  local key = IS_KEPT[m.kind] and make_key(m, traffic.author(m))
+  local key = IS_KEPT[m.kind] and make_key(m, traffic.author(m), m.type)
   if not key or young[key] then return end
   if count >= COUNT_MAX or bytes >= BYTES_MAX then
     young, old, count, bytes = {}, young, 0, 0
   end
   young[key], count, bytes = m:copy(), count + 1, bytes + m.size
+  young[make_key(m, traffic.author(m), "any")], has_crossed[m.type] = young[key], true
   local source = m.type .. " " .. traffic.author(m)
   first[source] = first[source] or young[key]
 end
 
----The message in which a replica says the same as this statement.
+---The message in which a replica says the same as this statement. A carried statement may have a type of its own, as
+---the round changes in a proposal of QBFT, which lack their proofs.
 ---@param statement Message
 ---@param author integer
 ---@return Message?
 function heard.find(statement, author)
-  local key = make_key(statement, author)
+  local key = make_key(statement, author, has_crossed[statement.type] and statement.type or "any")
   return young[key] or old[key]
 end
 
