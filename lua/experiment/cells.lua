@@ -98,13 +98,17 @@ end
 ---@return experiment.Cell
 local function make_lie(state, step, lie, moment, detail)
   local disturbance = lie.name .. (detail and " " .. detail.name or "")
-  local cell = make_cell(state, step, disturbance .. SEPARATOR .. moment.name, moment.replaces and "own" or lie.source)
+  local is_own = moment.replaces or lie.moment and step.name ~= steps.EACH
+  local cell = make_cell(state, step, disturbance .. SEPARATOR .. moment.name, is_own and "own" or lie.source)
   local is_first = moment == moments[1]
   cell.lie, cell.moment, cell.detail = lie, moment, detail and detail.name
   if step.name == steps.EACH then
     local is_left_out = state.is_slow and lie ~= lies[1]
     cell.pairs = is_left_out and {} or { pair(state.name, lie.name), pair(lie.name, moment.name) }
-    if not state.is_slow and not moment.restarts then table.insert(cell.pairs, pair(state.name, moment.name)) end
+    local is_in_product = moment.distance ~= nil -- the lie `product` has the neighbouring slots in each state
+    if not (state.is_slow or moment.restarts or is_in_product) then
+      table.insert(cell.pairs, pair(state.name, moment.name))
+    end
     if state.name == "steady" and moment.replaces then -- other states may lose the lie, or decide without it
       table.insert(cell.pairs, pair(state.name, lie.name .. " " .. moment.name))
     end
@@ -112,6 +116,8 @@ local function make_lie(state, step, lie, moment, detail)
     cell.pairs = { is_first and detail.is_brief and state.name == "steady" and disturbance or nil }
   elseif lie == lies[1] and is_first and needs_own_cell(step) or lie.needs_quorum and moment.replaces then
     cell.pairs = { pair(name_step(step), lie.name) }
+  elseif lie.moment and step.has_proof and needs_own_cell(step) and not state.is_slow then
+    cell.pairs = { pair(state.name, "false proofs in " .. step.name) }
   elseif lie.name == "value" and step.kind == "propose" and moment.replaces and step.situation == "view change" then
     cell.pairs = { pair(state.name, "the leader's other value") }
   end
@@ -124,6 +130,7 @@ end
 ---@return boolean
 local function can_combine(step, lie, moment)
   if moment.replaces and lie.source == "others" or moment.distance and lie.name == "replay" then return false end
+  if lie.moment and lie.moment ~= moment.name or moment.prepare and lie.list_details then return false end
   if step.name == steps.EACH then return not lie.list_details and not lie.needs_quorum end
   if lie.kinds and not lie.kinds[step.kind] or lie.needs_quorum and not step.has_quorum then return false end
   if lie.needs_quorum and moment.distance then return false end

@@ -12,6 +12,7 @@ local History = {}
 History.__index = History
 
 local KEPT_BYTES_MAX = 1 << 16 -- of one message
+local OTHER_VALUE = ("5a"):rep(32)
 
 ---@param c turncoat.Context
 ---@return experiment.History
@@ -42,6 +43,17 @@ end
 ---@param sender turncoat.Node
 ---@return turncoat.Message? m the latest one before the present slot
 function History:recall(type, sender) return self.earlier[sender .. " " .. type] end
+
+---A vote is for the second value of the newest proposal, if the protocol file can make one.
+---@param m turncoat.Message a proposal or a vote
+---@return turncoat.Message? other with another value, not signed again
+function History:change_value(m)
+  if m.kind == "propose" then return messages.perturb(m) end
+  if not m:has "value" then return nil end
+  local second = self.proposal and messages.perturb(self.proposal)
+  local other = second and messages.try(m.vote_for, m, second) or messages.try(m.with, m, { value = OTHER_VALUE })
+  return other and messages.get(other, "value") ~= m.value and other or nil
+end
 
 ---@param m turncoat.Message
 ---@return boolean is_signed so any replica may pass it on

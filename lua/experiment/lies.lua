@@ -2,7 +2,8 @@
 -- moments.lua delivers them. A lie is only what one traitor could send with its own key.
 local changes, messages = require "experiment.changes", require "experiment.messages"
 local false_copies, lists = require "experiment.false_copies", require "lists"
-local names, variants = require "probes.lib.names", require "experiment.variants"
+local names, product = require "probes.lib.names", require "experiment.product"
+local variants = require "experiment.variants"
 
 local get_author, sign, try = messages.get_author, messages.sign, messages.try
 local count_affordable, is_for_same_slot = messages.count_affordable, messages.is_for_same_slot
@@ -11,7 +12,6 @@ local BATCH = 40 -- variants that are sent for one genuine message
 local BLOCK_DETAILS_MAX = 400
 local QUORUMS_MAX = 12 -- false certificates for one genuine message
 local DIGEST_BYTES_MIN = 32
-local OTHER_VALUE = ("5a"):rep(32)
 
 ---The changes to a block's fields, the most telling first.
 ---@type experiment.ChangeRow[]
@@ -27,6 +27,7 @@ table.sort(BLOCK_CHANGES, function(a, b) return (a.block_rank or math.huge) < (b
 ---@field text string what the traitor sends
 ---@field source "own"|"others"|"any" whose genuine message it begins with
 ---@field kinds? table<string, boolean> of that message; nil: any
+---@field moment? string the only one at which it is told
 ---@field needs_quorum? boolean that message must carry a certificate
 ---@field taint? fun(stage: experiment.Stage, m: turncoat.Message): turncoat.Message[] as `make`, for a vote that
 ---  helps to bring the state about
@@ -247,17 +248,6 @@ end
 
 -- ---- another value, signer or time ----
 
----@param stage experiment.Stage
----@param m turncoat.Message a proposal or a vote
----@return turncoat.Message? other with another value, not signed again
-local function change_value(stage, m)
-  if m.kind == "propose" then return messages.perturb(m) end
-  if not m:has "value" then return nil end
-  local second = stage.history.proposal and messages.perturb(stage.history.proposal)
-  local other = second and try(m.vote_for, m, second) or try(m.with, m, { value = OTHER_VALUE })
-  return other and messages.get(other, "value") ~= m.value and other or nil
-end
-
 ---Two receivers of three get the lie, so that replicas count different votes. All get one that is for another slot,
 ---or takes the place of the truth.
 ---@param stage experiment.Stage
@@ -266,7 +256,7 @@ end
 local function make_other_value(stage, m)
   local is_for_all = stage.cell.moment.distance or stage.cell.moment.replaces
   if m.to == stage.subject and m.to ~= stage.state.lagging and not is_for_all then return {} end
-  return { sign(change_value(stage, m), stage.traitor) }
+  return { sign(stage.history:change_value(m), stage.traitor) }
 end
 
 ---A leader's message becomes the traitor's own. A vote keeps its signer, with a signature that does not verify.
@@ -281,7 +271,7 @@ local function make_other_signer(stage, m)
     return { own and m.kind == "propose" and sign(messages.perturb(own), traitor) or own }
   end
   if not stage.history:is_signed(m) then return lies end
-  for _, lie in pairs { m.kind == "vote" and change_value(stage, m) or nil, (try(m.spoil, m)) } do
+  for _, lie in pairs { m.kind == "vote" and stage.history:change_value(m) or nil, (try(m.spoil, m)) } do
     if not lie:verify() then lies[#lies + 1] = lie end
   end
   return lies
@@ -337,6 +327,14 @@ local lies = {
     make = make_own_quorums,
   },
   { name = "replay", text = "a second copy of a message, and an earlier one", source = "any", make = make_replays },
+  {
+    name = "product",
+    text = "false proofs, copies, other slots and values, and what others have signed, with another meaning",
+    source = "any",
+    kinds = messages.IS_STATEMENT,
+    moment = "brink",
+    make = product.make,
+  },
 }
 
 return lies

@@ -1,8 +1,10 @@
 -- Reads and makes messages, for all tables of the library.
 
 ---@class experiment.Messages
+---@field PLACES ("view"|"sequence"|"epoch")[] the numbers that say where a statement belongs
 ---@field IS_STATEMENT table<string, boolean> the kinds of message that are steps of the protocol
 local messages = {
+  PLACES = { "view", "sequence", "epoch" },
   IS_STATEMENT = { propose = true, vote = true, certificate = true, view_change = true, new_view = true },
 }
 

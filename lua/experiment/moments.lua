@@ -1,5 +1,5 @@
 -- The table of moments: when the receiver of a genuine message gets the lies that are made from it.
-local messages = require "experiment.messages"
+local brink, messages = require "experiment.brink", require "experiment.messages"
 
 -- Half of the timers that a script may have. A new view can bring more votes at once, and the rest get no lie.
 local TIMERS_MAX = 512
@@ -8,6 +8,8 @@ local TIMERS_MAX = 512
 ---@field name string
 ---@field text string
 ---@field deliver fun(stage: experiment.Stage, m: turncoat.Message, lies: turncoat.Message[]): turncoat.Verdict?
+---@field prepare? fun(stage: experiment.Stage, m: turncoat.Message): boolean gets each message of the step first, and
+---  says whether lies are to be made of it
 ---@field replaces? boolean the genuine message does not arrive, so it must be the traitor's
 ---@field distance? integer the lies are moved by so many views, sequence numbers and epochs, each by itself
 ---@field restarts? boolean
@@ -82,6 +84,12 @@ local moments = {
   { name = "before", text = "just before the genuine message", deliver = send_before },
   { name = "instead", text = "in place of the genuine message", deliver = send_instead, replaces = true },
   { name = "after", text = "just after the genuine message", deliver = send_after },
+  {
+    name = "brink",
+    text = "while its receiver is one message short of a step",
+    prepare = brink.hold_for_lies,
+    deliver = send_after,
+  },
   { name = "early", text = "for the next view, sequence number and epoch", deliver = send_ahead, distance = 1 },
   { name = "late", text = "for the previous view, sequence number and epoch", deliver = send_ahead, distance = -1 },
   { name = "restart", text = "after its receiver has restarted", deliver = send_after_restart, restarts = true },

@@ -36,6 +36,8 @@ local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 ---@field variant_counts table<string, integer> by type: how many variants were sent
 ---@field has_rare_changes? boolean its lies also use the rare rows of changes.lua
 ---@field votes_once? boolean no lie is a vote with the traitor's signature
+---@field brinks table<string, boolean> the steps that were held one input short
+---@field is_judged_twice? boolean the correct replicas must first vote while the traitor helps, and then do without it
 ---@field has_restarted? boolean for the moments with a restart
 ---@field is_too_early? boolean the restarted replica may have slept through the lies
 ---@field private sleeper? { node: turncoat.Node, told_at: number } it was restarted, and has not answered the lies
@@ -60,7 +62,7 @@ local PAUSE = 0.0001 -- seconds that end a call of the script
 local DECISIONS = 2 -- after which a view that was to fail is known to have succeeded
 local PIPELINE_MAX = 3 -- slots that may be proposed and not yet decided
 local HALT_BOUNDS = 8 -- for which a halt goes on under the lies. The oracles' bound grows with the replicas' timers
-local PLACES = { "view", "sequence", "epoch" }
+local VOTE_BOUNDS = 2 -- for which a replica's vote is awaited
 
 ---@param c turncoat.Context
 ---@param traitor? turncoat.Node
@@ -85,7 +87,7 @@ function Stage.new(cell, state, history, traitor)
   local subject = state.lagging or state.holder
   self.subject = subject ~= traitor and subject or correct[c:random(cell.name, #correct)]
   self.phase, self.source_count, self.lie_count, self.rules, self.busy_until = "staging", 0, 0, {}, c.now
-  self.variant_counts, self.timer_count = {}, 0
+  self.variant_counts, self.timer_count, self.brinks = {}, 0, {}
   self.first_front, self.crashes = states.find_front(c), count_crashes(c, traitor)
   self.front = self.first_front
   return self
@@ -140,14 +142,22 @@ function Stage:find_rule(m)
   return lists.find(self.rules, function(rule) return self.c.now < rule.ends and rule.fits(m) end)
 end
 
+---Keeps the fitting messages back.
+---@param fits fun(m: turncoat.Message): any
+---@return fun() release ends that, and delivers them
+function Stage:hold(fits)
+  local rule = { fits = fits, hold_name = LATE .. " " .. #self.rules, ends = math.huge }
+  table.insert(self.rules, rule)
+  return function()
+    rule.ends = self.c.now
+    self.c:release(rule.hold_name)
+  end
+end
+
 ---Keeps the fitting messages back for a while, and then delivers them.
 ---@param fits fun(m: turncoat.Message): any
 ---@param seconds number
-function Stage:delay(fits, seconds)
-  local name = LATE .. " " .. #self.rules
-  table.insert(self.rules, { fits = fits, hold_name = name, ends = self.c.now + seconds - PAUSE })
-  self:after(seconds, function() self.c:release(name) end)
-end
+function Stage:delay(fits, seconds) self:after(seconds, self:hold(fits)) end
 
 ---Loses the fitting messages for a while. If only a new connection would make up for that, they are only late.
 ---@param fits fun(m: turncoat.Message): any
@@ -220,7 +230,7 @@ function Stage:list_sources(m)
   local distance, sources = self.cell.moment.distance, {}
   if not distance then return { m } end
   if not self.history:can_copy(m) or m:is_anonymous() then return sources end
-  for _, key in ipairs(PLACES) do
+  for _, key in ipairs(messages.PLACES) do
     local moved = messages.move(m, key, distance)
     sources[#sources + 1] = m.from == self.traitor and messages.sign(moved, m.from) or moved
   end
@@ -332,6 +342,7 @@ function Stage:route(m, step)
   local is_lost = self.phase ~= "recovering" and (state:loses(m) or self:would_spoil_lie(m))
   local is_step = step and cell.step and (cell.step.name == step or cell.step.name == steps.EACH and m.kind ~= "other")
   local is_due = is_step and (not is_lost or cell.moment and cell.moment.distance == 1)
+  if is_due and cell.moment and cell.moment.prepare then is_due = cell.moment.prepare(self, m) end
   local verdict = is_due and cell.lie and self:tell_lies(m) or nil
   if self.phase == "staging" and not is_step and not is_lost then self:taint_vote(m) end
   if is_due and cell.incident and self.source_count == 0 and (m.from == self.traitor) == (cell.source == "own") then
@@ -408,6 +419,16 @@ function Stage:await_decision(front)
   return self:await(function() return states.find_front(c) > front end, HALT_BOUNDS * patience)
 end
 
+---The traitor's silence forces a view change, which may heal a replica that only fetches decisions. So each correct
+---replica first gets the time to vote that the oracle replica-progress allows it. That oracle judges the outcome.
+---@private
+function Stage:await_votes()
+  local c, count = self.c, traffic.count
+  local function owes_vote(node) return c:power(node) > 0 and traffic.owes_vote(c, node, count) end
+  local function have_voted() return not lists.any(c:others(self.traitor or {}), owes_vote) end
+  self:await(have_voted, VOTE_BOUNDS * (c.start_time + c.recovery_bound + 4 * c.pace))
+end
+
 ---A lie may spoil what the next slot builds on. If the traitor has withheld the truth, it does not help with that slot.
 ---@private
 ---@return boolean has_recovered
@@ -418,8 +439,9 @@ function Stage:recover()
     self:await(function() return c.now >= busy_until end, busy_until - c.now)
     if not self:await_decision(self.state.lagging and self:find_settled() or self.front) then return false end
     if self.busy_until == busy_until then self.silent_from = nil end
-    if self.lie_count > 0 then
-      if cell.moment.replaces and not cell.detail then self:silence_traitor(0) end
+    if self.is_judged_twice then self:await_votes() end
+    if self.lie_count > 0 or self.is_judged_twice then
+      if self.is_judged_twice or cell.moment.replaces and not cell.detail then self:silence_traitor(0) end
       if not self:await_decision(self:find_settled()) then return false end
       self.silent_from = nil
     end

@@ -14,6 +14,7 @@ local steps = { EACH = "each step" }
 ---@field kind string
 ---@field situation string steps of different states are alike if they have the same type and situation
 ---@field roles experiment.Role[] of its senders, the most usual first
+---@field has_proof? boolean one of its messages carried another statement
 ---@field has_quorum? boolean one of its messages carried a certificate
 
 local EARLIER = "earlier "
@@ -104,6 +105,7 @@ function steps.note(list, state, m, name)
     step = { name = name, type = m.type, kind = m.kind, situation = situation, roles = {} }
     list[#list + 1] = step
   end
+  step.has_proof = step.has_proof or m.statements[2] ~= nil
   step.has_quorum = step.has_quorum or m:certificates()[1] ~= nil
   if m.kind == "propose" or m.kind == "new_view" then role = "leader" end
   if not lists.has(step.roles, role) then table.insert(step.roles, role == "backup" and 1 or #step.roles + 1, role) end

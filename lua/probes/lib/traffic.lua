@@ -38,6 +38,7 @@ local newest -- the place of the newest proposal, with its `author`, `value` and
 local ahead = {} -- votes for which no proposal has come yet
 -- by replica: the place or value of its newest proposal or vote; when it last did something new
 local front, active = {}, {}
+local asked = {} -- by replica: the view of its latest view change
 local habits = {} -- by phase
 local misfit -- the first sign that the description does not fit: as traffic.explain returns it
 
@@ -196,7 +197,9 @@ end
 ---author has sent before it
 function traffic.note(c, m)
   local kind = m.kind
-  if kind == "view_change" and not traffic.is_relayed(c, m) then active[m.from] = c.now end
+  if kind == "view_change" and not traffic.is_relayed(c, m) then
+    active[m.from], asked[m.from] = c.now, m:has("view") and m.view or nil
+  end
   if kind == "other" then traffic.has_calls = traffic.has_calls or c:is_answer(m) end
   if kind ~= "vote" and kind ~= "propose" then return nil end
   if traffic.author(m) == m.from then
@@ -220,6 +223,17 @@ function traffic.newest() return newest end
 ---@param node integer
 ---@return number seconds
 function traffic.last_activity(node) return active[node] or 0 end
+
+---Whether a vote of the replica is still to come for one of the proposals since `traffic.count` had this value. None is
+---due from the leader, whose votes need not cross the wire, or from a replica that waits for a later view.
+---@param c table
+---@param node integer
+---@param count integer
+---@return boolean
+function traffic.owes_vote(c, node, count)
+  local is_ahead = not shape.of(c).rounds and (asked[node] or 0) > newest.view
+  return node ~= newest.author and not is_ahead and (traffic.voted[node] or 0) <= count
+end
 
 ---@param phase string
 ---@return Habit? habit nil if no vote of the phase was seen
