@@ -234,7 +234,8 @@ function Batch:route(m)
   if is_relayed and m.to == self.traitor and messages.get_author(m) == m.to and c.gossips then
     return drop "the traitor's process must not receive its own lie"
   end
-  local slot = m.decoded and states.open_slot(c, m)
+  local may_be_lie = is_relayed and m.kind == "propose" and messages.get_author(m) == self.traitor
+  local slot = m.decoded and not may_be_lie and states.open_slot(c, m) -- a lie's slot may be far ahead
   if slot then self.history:begin_slot(m) end
   if slot and self.offered then self:begin_stage(slot, m) end
   if m.decoded and not is_relayed then self.history:note(m) end

@@ -1,8 +1,8 @@
 -- A replica takes a step when one more input arrives. The brink keeps that input back, so that whatever comes in its
 -- place decides: a lie that the replica wrongly counts, its own timer, or nothing.
 --
--- With four replicas, a replica at the brink of its commit has its own prepare and one more. A proposal, a new view or
--- a certificate is the only input of its step.
+-- For example, with a quorum of three, a replica at the brink of its decision has its own commit and one more. A
+-- proposal, a new view or a certificate is the only input of its step.
 local lists, messages = require "lists", require "experiment.messages"
 local shape, traffic = require "probes.lib.shape", require "probes.lib.traffic"
 
@@ -14,14 +14,14 @@ local brink = {}
 local BRINKS_MAX = 24 -- of one stage, since a script has few names for held messages
 local LIES_SHARE = 0.1 -- of the view timer, in which a replica can act on the lies
 local LEAD_SHARE = 0.0025 -- of the view timer, by which the input precedes a timer
--- Of the view timer: each of these replicas gets its input at its first timer after so long. The cluster file knows the
--- view timer only roughly, and a replica may look at it only now and then.
+-- Three replicas wait for these shares of the view timer, and then get their input at their next timer. The shares
+-- differ because the cluster file knows the view timer only roughly, and a replica may look at it only now and then.
 local WAIT_SHARES = { 0.9, 0.7, 0.5 }
 
 ---@param m turncoat.Message
 ---@return string name the same for all inputs of one step
 local function name_step(m)
-  local sequence = m.kind == "vote" and get(m, "sequence") -- that of a view change may differ between its senders
+  local sequence = m.kind ~= "view_change" and get(m, "sequence") -- each sender of a view change reports its own
   return ("%s %s %s"):format(m.type, get(m, "view"), sequence)
 end
 
@@ -46,24 +46,52 @@ function brink.is_replaced(stage, node) return stage.cell.lie ~= nil and node ==
 ---@param stage experiment.Stage
 ---@param first turncoat.Message an input of the step
 ---@return fun(m: turncoat.Message): boolean is_last_input
-function brink.make_test(stage, first)
+local function make_test(stage, first)
   local c, traitor, step = stage.c, stage.traitor, name_step(first)
-  local quorum = first.kind == "vote" and traffic.phase(c, first) or first.kind == "view_change" and first.kind
+  local phase = first.kind == "vote" and traffic.phase(c, first) or first.kind == "view_change" and first.kind
   local sequence, implied = get(first, "sequence"), list_implied(c, first)
   local counted = {} ---@type table<turncoat.Node, turncoat.Node[]> by receiver
-  return function(m)
-    if not m.decoded or m.to == traitor then return false end
-    if name_step(m) ~= step then return m.kind == "sync" or m.kind == "certificate" end
-    if not quorum then return true end
-    local author = get_author(m)
-    local is_replaced = brink.is_replaced(stage, m.to)
-    local signers = counted[m.to] or lists.join { { m.to, not is_replaced and traitor or nil }, implied }
+
+  ---@param signers turncoat.Node[]
+  ---@return boolean
+  local function is_quorum(signers) return c:is_quorum(lists.distinct(signers), phase, sequence) end
+
+  ---@param node turncoat.Node
+  ---@return turncoat.Node[] signers that count for it from the beginning. The traitor does, as a lie may stand for it
+  local function list_first_signers(node)
+    local signers, with_traitor = lists.join { { node }, implied }, lists.join { { node, traitor }, implied }
+    return (brink.is_replaced(stage, node) or is_quorum(with_traitor)) and signers or with_traitor
+  end
+
+  ---@param m turncoat.Message an input of the step
+  ---@return boolean
+  local function completes_step(m)
+    if not phase then return true end
+    local author, signers = get_author(m), counted[m.to] or list_first_signers(m.to)
     if lists.has(signers, author) then return false end
     local more = { author, table.unpack(signers) }
-    if author == traitor or c:is_quorum(lists.distinct(more), quorum, sequence) then return true end
+    if author == traitor or is_quorum(more) then return true end
     counted[m.to] = more
     return false
   end
+
+  return function(m)
+    if not m.decoded or m.to == traitor then return false end
+    if name_step(m) ~= step then return m.kind == "sync" or m.kind == "certificate" end
+    local is_last = completes_step(m)
+    stage.has_reached_brink = stage.has_reached_brink or is_last
+    return is_last
+  end
+end
+
+---@param stage experiment.Stage
+---@param first turncoat.Message an input of a step
+---@return turncoat.Node[] replicas the correct ones from the subject on, or only the collector of these votes
+local function list_receivers(stage, first)
+  local c = stage.c
+  local habit = first.kind == "vote" and not c.gossips and traffic.habit(traffic.phase(c, first))
+  if habit and not habit.is_broadcast then return { first.to } end
+  return lists.rank(c:others(stage.traitor or {}), function(node) return -((node - stage.subject) % c.n) end)
 end
 
 ---Holds all correct replicas at the brink of this message's step, for as long as they need to read the lies.
@@ -75,7 +103,7 @@ function brink.hold_for_lies(stage, m)
   if not step then return false end
   if not stage.brinks[step] and stage.phase ~= "recovering" and #lists.keys(stage.brinks) < BRINKS_MAX then
     stage.brinks[step], stage.is_judged_twice = true, true
-    stage:delay(brink.make_test(stage, m), 2 * c.latency + LIES_SHARE * c.view_timeout)
+    stage:delay(make_test(stage, m), 2 * c.latency + LIES_SHARE * c.view_timeout)
   end
   return stage.brinks[step] == true
 end
@@ -100,14 +128,25 @@ end
 ---@param stage experiment.Stage
 ---@param first turncoat.Message an input of the step
 function brink.hold_until_timers(stage, first)
-  local c, is_last_input = stage.c, brink.make_test(stage, first)
-  local correct, ends = c:others(stage.traitor or {}), c.now + 2 * c.view_timeout
-  local offset = c:random(stage.cell.name .. c.now, #correct)
-  for at, share in ipairs(lists.first(WAIT_SHARES, #correct)) do
-    local node = correct[(offset + at) % #correct + 1]
+  local c, is_last_input = stage.c, make_test(stage, first)
+  local ends = c.now + 2 * c.view_timeout
+  for at, node in ipairs(lists.first(list_receivers(stage, first), #WAIT_SHARES)) do
     local release = stage:hold(function(m) return m.to == node and is_last_input(m) end)
-    stage:after(share * c.view_timeout, function() release_at_timer(stage, node, release, ends) end)
+    stage:after(WAIT_SHARES[at] * c.view_timeout, function() release_at_timer(stage, node, release, ends) end)
   end
+  stage.is_judged_twice = true
+end
+
+---Leaves one replica at the brink. It is a backup if possible, so that the others take the step without it. They may
+---then stop repeating what it lacks.
+---@param stage experiment.Stage
+---@param first turncoat.Message an input of the step
+---@param seconds number
+function brink.starve_replica(stage, first, seconds)
+  local leader = stage.c:leader(get(first, "view"), get(first, "sequence"))
+  local receivers, is_last_input = list_receivers(stage, first), make_test(stage, first)
+  local victim = lists.find(receivers, function(node) return node ~= leader end) or receivers[1]
+  stage:cut(function(m) return m.to == victim and is_last_input(m) end, seconds)
   stage.is_judged_twice = true
 end
 

@@ -105,7 +105,7 @@ local function make_lie(state, step, lie, moment, detail)
   if step.name == steps.EACH then
     local is_left_out = state.is_slow and lie ~= lies[1]
     cell.pairs = is_left_out and {} or { pair(state.name, lie.name), pair(lie.name, moment.name) }
-    local is_in_product = moment.distance ~= nil -- the lie `product` has the neighbouring slots in each state
+    local is_in_product = moment.distance == -1 -- the lie `product` has the previous slots in each state
     if not (state.is_slow or moment.restarts or is_in_product) then
       table.insert(cell.pairs, pair(state.name, moment.name))
     end

@@ -3,7 +3,7 @@
 --
 -- Three of four replicas can decide while the fourth is stuck, which then fetches the decision. That hides most bugs of
 -- liveness. So the traitor falls silent after each incident, and the cluster needs every correct replica.
-local brink, lists, messages = require "experiment.brink", require "lists", require "experiment.messages"
+local brink, messages = require "experiment.brink", require "experiment.messages"
 
 local CUT = 1.5 -- view timers
 local REVERSED_MAX = 8 -- steps that arrive in reverse order
@@ -63,16 +63,9 @@ local function isolate_sender(stage, first)
   cut(stage, function(m) return m.from == sender or m.to == sender end)
 end
 
----The others take the step without a backup, and may then stop repeating what it lacks.
 ---@param stage experiment.Stage
 ---@param first turncoat.Message
-local function starve_backup(stage, first)
-  local c, is_last_input = stage.c, brink.make_test(stage, first)
-  local backups = c:others(stage.traitor or {}, c:leader(messages.get(first, "view"), messages.get(first, "sequence")))
-  local victim = lists.has(backups, stage.subject) and stage.subject or backups[1]
-  stage:cut(function(m) return m.to == victim and is_last_input(m) end, CUT * c.view_timeout)
-  stage.is_judged_twice = true
-end
+local function starve_replica(stage, first) brink.starve_replica(stage, first, CUT * stage.c.view_timeout) end
 
 ---@param stage experiment.Stage
 local function split_network(stage)
@@ -177,7 +170,7 @@ local incidents = {
   { name = "cut-one", family = "a cut", text = "one replica receives nothing", begin = deafen_subject },
   { name = "cut-sender", family = "a cut", text = "its sender is cut off", begin = isolate_sender },
   { name = "cut-links", family = "a cut", text = "two halves lose their connections", begin = split_network },
-  { name = "cut-brink", family = "a cut", text = "one backup stays one message short", begin = starve_backup },
+  { name = "cut-brink", family = "a cut", text = "one replica stays one message short", begin = starve_replica },
   { name = "delay", family = "a delay", text = "later messages overtake those of the step", begin = overtake_step },
   {
     name = "delay-brink",

@@ -1,4 +1,4 @@
--- All that one traitor can say in place of a step's last input. A correct replica counts none of it for that step, so
+-- All that one traitor can say in place of a step's last input. A correct replica counts the traitor at most once, so
 -- one slot tests it all. No lie has an expected answer: the oracles judge what the replica does.
 local brink, lists, messages = require "experiment.brink", require "lists", require "experiment.messages"
 local changes, names, shape = require "experiment.changes", require "probes.lib.names", require "probes.lib.shape"
@@ -8,7 +8,7 @@ local get, sign, try = messages.get, messages.sign, messages.try
 ---@class experiment.Product
 local product = {}
 
-local VIEWS, SEQUENCES = { 0, 1, 2, -1 }, { 0, 1, -1 } -- distances of the nearby slots
+local VIEWS, SEQUENCES, EPOCHS = { 0, 1, 2, -1 }, { 0, 1, -1 }, { 1, -1 } -- distances of the nearby slots
 local BITS_MIN, BITS_MAX = 2, 62 -- of the distances of the far slots
 local LIES_MAX = 64 -- of one family, for one genuine message
 local FAMILIES = 5 -- that share what one call of the script may change
@@ -40,6 +40,9 @@ end
 ---@return turncoat.Message[] unsigned each value in each nearby slot
 local function list_nearby(stage, m)
   local lies, count = {}, count_changes(m)
+  for _, epochs in ipairs(count > #EPOCHS and EPOCHS or {}) do
+    lies[#lies + 1] = move(m, "epoch", epochs)
+  end
   for _, version in ipairs(count > 0 and list_values(stage, m) or {}) do
     for _, views in ipairs(VIEWS) do
       for _, sequences in ipairs(SEQUENCES) do
@@ -101,17 +104,28 @@ local function garble_member(part)
   return names.is_signature(part.path) and part.path:find "%[" and changes.garble(part) or nil
 end
 
+---@param c turncoat.Context
+---@param found { signers: turncoat.Node[] } a certificate
+---@return turncoat.Node[] signers as many of its first ones as are no quorum
+local function list_too_few(c, found)
+  local signers = lists.distinct(found.signers)
+  while signers[1] and c:is_quorum(signers) do
+    table.remove(signers)
+  end
+  return signers
+end
+
 ---Falsifies whatever the message carries, also if that has never crossed the wire in this form. Each of these lies has
 ---a valid signature of its own.
 ---@param stage experiment.Stage
 ---@param m turncoat.Message
 ---@return turncoat.Message[] signed
 local function list_false_proofs(stage, m)
-  if not m.statements[2] or count_changes(m) == 0 then return {} end
+  if not (m.statements[2] or m:certificates()[1]) or count_changes(m) == 0 then return {} end
   local lies = { invent_proofs(stage, m) }
   lies[#lies + 1] = alter_fields(m, garble_member)
   for which, found in ipairs(lists.first(m:certificates(), count_changes(m))) do
-    lies[#lies + 1] = found.signers[2] and try(m.with_signers, m, { found.signers[1] }, which) or nil
+    lies[#lies + 1] = try(m.with_signers, m, list_too_few(stage.c, found), which)
   end
   return lies
 end
@@ -134,8 +148,9 @@ end
 ---@return turncoat.Message[] lies for its receiver
 function product.make(stage, m)
   local traitor = assert(stage.traitor)
-  if not stage.history:can_copy(m) or m:is_anonymous() then return {} end
+  if not stage.history:can_copy(m) then return {} end
   if messages.get_author(m) ~= traitor then return list_borrowed(stage, m) end
+  if m:is_anonymous() then return stage.history:has_signed_quorum(m) and list_false_proofs(stage, m) or {} end
   if stage.votes_once and m.kind == "vote" then return {} end
   local unsigned = lists.join { list_nearby(stage, m), list_far(stage, m) }
   local others = lists.map(unsigned, function(lie) return sign(lie, traitor) end)

@@ -37,6 +37,7 @@ local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 ---@field has_rare_changes? boolean its lies also use the rare rows of changes.lua
 ---@field votes_once? boolean no lie is a vote with the traitor's signature
 ---@field brinks table<string, boolean> the steps that were held one input short
+---@field has_reached_brink? boolean an input was kept from a replica that lacked only this one
 ---@field is_judged_twice? boolean the correct replicas must first vote while the traitor helps, and then do without it
 ---@field has_restarted? boolean for the moments with a restart
 ---@field is_too_early? boolean the restarted replica may have slept through the lies
@@ -465,6 +466,7 @@ function Stage:play()
   c:release()
   if not has_recovered or self:has_crash() then return "stuck" end
   if not is_reached or step and self.source_count == 0 then return "missed" end
+  if self.cell.incident and self.is_judged_twice and not self.has_reached_brink then return "missed" end
   return self.cell.lie and self.lie_count == 0 and "void" or "done"
 end
 

@@ -11,9 +11,9 @@ local young, old, count, bytes = {}, {}, 0, 0 -- two generations of messages by 
 local first = {} -- by type and author
 local has_crossed = {} -- by type
 
--- A protocol may have several types of view change. `type` is the one that is meant, or "any".
-local function make_key(m, author, type)
-  local subject = m.kind == "view_change" and type or m:has("value") and m.value
+-- A protocol may have several types of view change. `wanted` is the one that is meant, or "any".
+local function make_key(m, author, wanted)
+  local subject = m.kind == "view_change" and wanted or m:has("value") and m.value
   return ("%s %s %s %s %s %d"):format(
     m.kind,
     m.phase,
