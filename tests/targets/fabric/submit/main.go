@@ -1,4 +1,4 @@
-// submit sends ten signed transactions a second, each to all four orderers, as the administrator of Org1.
+// submit sends signed transactions, by default ten a second, each to all four orderers, as the administrator of Org1.
 package main
 
 import (
@@ -9,6 +9,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"flag"
 	"fmt"
 	"log"
 	"os"
@@ -70,6 +71,8 @@ func broadcast(address string, config *tls.Config, queue <-chan *common.Envelope
 }
 
 func main() {
+	interval := flag.Duration("interval", 100*time.Millisecond, "the time between two transactions")
+	flag.Parse()
 	block, _ := pem.Decode(check(os.ReadFile(home + "msp/keystore/priv_sk")))
 	signer := administrator{check(os.ReadFile(home + "msp/signcerts/Admin@org1.test-cert.pem")),
 		check(x509.ParsePKCS8PrivateKey(block.Bytes)).(*ecdsa.PrivateKey)}
@@ -86,7 +89,7 @@ func main() {
 	}
 	// An orderer dials at its first message, a heartbeat, and loses what it sends until the link is up.
 	time.Sleep(2 * time.Second)
-	for now := range time.Tick(100 * time.Millisecond) {
+	for now := range time.Tick(*interval) {
 		transaction := check(protoutil.CreateSignedEnvelope(common.HeaderType_ENDORSER_TRANSACTION, "test", signer,
 			&common.Metadata{Value: []byte(now.String())}, 0, 0))
 		for _, queue := range queues {
