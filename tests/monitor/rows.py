@@ -181,7 +181,8 @@ def commands() -> None:
     assert "$(touch executed)" in json.loads(Path("event.json").read_text())["text"] and not Path("executed").exists()
     assert "--on-finding" not in run_command("true").end(1).said()
     assert re.search("exit code 3\n.*0 done, 1 failed", run_command("exit 3").end(1).said(), re.S)
-    assert re.search("not found\n.*exit code 127", run_command("no-such-program").end(1).said(), re.S)
+    missing = 'said=$(no-such-program 2>&1); code=$?; echo "$said" >&2; exit $code'  # in one write, which no line of the run can split
+    assert re.search("not found\n.*exit code 127", run_command(missing).end(1).said(), re.S)
     assert "ended by a signal" in run_command("kill -9 $$").end(1).said()
     said = run_command("head -c 3000000 /dev/zero | tr '\\0' x").end(1).said()
     assert "wrote more than 8192 bytes" in said and len(said) < 20000
