@@ -171,8 +171,12 @@ static void test_deadline_moves(void **state)
     tc_loop_run(f->loop);
     assert_int_equal(f->dues, 1);
     assert_true(f->due_at_ns[0] - now_ns < 2000 * MS);
-    tc_loop_set_deadline(f->loop, tc_loop_now_ns(f->loop) + 2 * MS, 0);
+    const uint64_t soon_ns = tc_loop_now_ns(f->loop) + 2 * MS;
+    tc_loop_set_deadline(f->loop, soon_ns, 0);
     tc_loop_turn(f->loop, 0);
+    /* On a busy machine this deadline may have passed already. */
+    assert_int_equal(f->dues, tc_loop_now_ns(f->loop) < soon_ns ? 1 : 2);
+    f->dues = 1;
     const uint64_t later_ns = tc_loop_now_ns(f->loop) + 20 * MS; /* the armed timer expires without effect */
     tc_loop_set_deadline(f->loop, later_ns, TC_LOOP_EARLY_NS);
     tc_loop_run(f->loop);
