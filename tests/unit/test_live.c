@@ -265,8 +265,8 @@ static void test_a_node_may_start_late_and_restart(void **state)
 {
     struct run *run = run_new(1);
     int listen_fd = listen_for(run, 0);
-    close(listen_fd); /* its address is known, but it does not listen yet */
-    run_start(run);
+    run_start(run);                        /* while the port is taken, so that turncoat's listener gets another one */
+    close(listen_fd);                      /* its address is known, but it does not listen yet */
     dial_reset(run->listeners[0].address); /* quickly */
     for (int round = 0; round < 3; round++) {
         struct tc_endpoint endpoint = endpoint_of(run->addresses[0]);

@@ -193,8 +193,9 @@ static void test_one_log_for_two_replicas_is_reported(void **state)
         run->config.plan.decides_always = false;
         close(open(other, O_WRONLY | O_CREAT, 0644));
         run->config.plan.phase_ns[0] = 600 * MS;
-        run_start(run);
-        append_block(7);
+        run_open(run);
+        append_block(7); /* before the phases begin */
+        assert_int_equal(pthread_create(&run->thread, NULL, run_thread, run), 0);
         run_join(run);
         assert_int_equal(atomic_load(&run->observed[TC_OBS_UNREAD]), shared ? 2 : 0);
         assert_int_equal(atomic_load(&run->observed[TC_OBS_EXECUTED]), shared ? 0 : 1);

@@ -102,11 +102,14 @@ static void test_phases_wait_for_the_last_link(void **state)
 static void test_an_unreachable_node_ends_the_run(void **state)
 {
     struct run *run = run_new(1);
-    close(listen_for(run, 0));
+    run->listen_fd = listen_for(run, 0);
     run->config.plan = (struct tc_world_plan){
         .phase_ns = {30 * MS, 0, 0, 0}, .wait_first_decision = true, .start_timeout_ns = 200 * MS};
-    run_start(run);
-    dial_reset(run->listeners[0].address);
+    run_open(run);
+    close_now(&run->listen_fd);                             /* only now, so that turncoat's listener has another port */
+    run->client = dial_blocking(run->listeners[0].address); /* before the timeout begins */
+    assert_int_equal(pthread_create(&run->thread, NULL, run_thread, run), 0);
+    assert_int_equal(read_end_of(run->client), ECONNRESET);
     run_join(run);
     assert_int_equal(run->status, TC_EUNREACHABLE);
     assert_non_null(strstr(run->error.text, run->addresses[0]));
@@ -122,11 +125,13 @@ static void test_a_node_unreachable_at_the_attack_ends_the_run(void **state)
 {
     for (int every = 0; every < 3; every++) {
         struct run *run = run_new(1);
-        close(listen_for(run, 0));
+        run->listen_fd = listen_for(run, 0);
         if (every == 2) /* refused; without IPv6 there is no local address, which is an error as well */
             snprintf(run->addresses[0], sizeof run->addresses[0], "[::1]:9");
         run->config.plan = (struct tc_world_plan){.phase_ns = {20 * MS, 20 * MS, 0, 0}, .every_node = every > 0};
-        run_start(run);
+        run_open(run);
+        close_now(&run->listen_fd); /* only now, so that turncoat's listener has another port */
+        assert_int_equal(pthread_create(&run->thread, NULL, run_thread, run), 0);
         run_join(run);
         assert_int_equal(run->status, every ? TC_EUNREACHABLE : 0);
         assert_int_equal(count_events(run, TC_EV_PHASE), every ? 1 : 2);
@@ -142,8 +147,9 @@ static void test_a_run_continues_without_decisions(void **state)
     struct run *run = run_serving();
     run->config.plan = (struct tc_world_plan){
         .phase_ns = {30 * MS, 30 * MS, 0, 0}, .wait_first_decision = true, .start_timeout_ns = 100 * MS};
-    run_start(run);
-    run->client = dial_blocking(run->listeners[0].address);
+    run_open(run);
+    run->client = dial_blocking(run->listeners[0].address); /* before the timeout begins */
+    assert_int_equal(pthread_create(&run->thread, NULL, run_thread, run), 0);
     run_join(run);
     close_now(&run->client);
     assert_int_equal(run->status, 0);
