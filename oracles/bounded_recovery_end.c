@@ -25,12 +25,12 @@ static void describe_recovery(const struct tc_oracle *o, struct tc_text *t)
 
 /* True if for most of the time since the attack began no decision was due, and either no decision was judged in the
  * rest, or one wait exceeded the protocol's own bound meanwhile; unless the cluster has decided since the attack. */
-static bool is_mostly_unjudged(const struct tc_oracle *o)
+static bool is_mostly_unjudged(const struct tc_oracle *o, uint64_t now_ns)
 {
     if (o->env->has_claims && o->after_ns != TC_NEVER_NS && !o->standstill &&
         o->last_decision_ns > tc_max(o->after_ns, o->active_ns))
         return false;
-    return o->attack_ns != TC_NEVER_NS && o->unjudged_ns + o->cut_off_ns > (o->end_ns - o->attack_ns) / 2 &&
+    return o->attack_ns != TC_NEVER_NS && o->unjudged_ns + o->cut_off_ns > (now_ns - o->attack_ns) / 2 &&
            (o->judged_decisions == 0 || o->longest_unjudged_ns > tc_pace_own_ns(o->env->pace, o->env));
 }
 
@@ -40,6 +40,21 @@ static bool is_recovery_unseen(const struct tc_oracle *o)
 {
     return o->active_ns > 0 && o->after_ns != TC_NEVER_NS &&
            (o->last_decision_ns <= o->after_ns || o->decided_sequence <= o->after_sequence);
+}
+
+/* Decisions in the first moments of an attack were under way before it. */
+static bool is_attack_untested(const struct tc_oracle *o)
+{
+    return o->active_ns > 0 && o->attack_ns != TC_NEVER_NS && o->last_decision_ns <= o->after_ns &&
+           o->last_decision_ns <= o->attack_ns + tc_pace_pause_ns(o->env->pace, o->env);
+}
+
+/* True if only a further decision can give a verdict, and the clients may just be between two requests. */
+static bool awaits_request(const struct tc_oracle *o, uint64_t now_ns)
+{
+    return !has_work(o) && o->decisions > 0 && !tc_work_has_load_ended(o->work) &&
+           (is_attack_untested(o) || is_mostly_unjudged(o, now_ns)) &&
+           tc_since_ns(now_ns, o->after_ns) <= get_limit_ns(o);
 }
 
 /* True if replicas are down, within the bound, and the links that make it more than f may yet turn out to be quiet. */
@@ -63,6 +78,8 @@ bool tc_recovery_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, 
     const struct tc_work_repeats repeats = tc_work_find_repeats(o->work);
     if (phase == TC_RUN_AFTER && repeats.since_ns < asked_ns && now_ns < repeats.since_ns + 3 * repeats.length_ns &&
         !is_unanswered(o))
+        return true;
+    if (phase == TC_RUN_AFTER && !o->reported && awaits_request(o, now_ns))
         return true;
     if (!has_work(o) || o->reported || (find_missing_source(o) && o->decisions == 0) ||
         tc_work_has_load_failed(o->work))
@@ -129,8 +146,6 @@ static bool describe_doubt(const struct tc_oracle *o, struct tc_text *t)
 
 static void describe_untested(const struct tc_oracle *o, struct tc_text *t, const char **cause)
 {
-    /* Decisions in the first moments of an attack were under way before it. */
-    const uint64_t tested_ns = o->attack_ns + tc_pace_pause_ns(o->env->pace, o->env);
     if (is_unanswered(o)) {
         *cause = "unanswered";
         tc_text_add(t, "a client kept repeating one request for %s, although it was decided and no fault was in force",
@@ -145,8 +160,7 @@ static void describe_untested(const struct tc_oracle *o, struct tc_text *t, cons
         tc_text_add(t, "nothing was decided");
     } else if (has_work(o) && is_recovery_unseen(o)) {
         tc_text_add(t, "nothing was decided after the attack%s", o->env->wait_advice);
-    } else if (o->active_ns > 0 && o->attack_ns != TC_NEVER_NS && o->last_decision_ns <= tested_ns &&
-               o->last_decision_ns <= o->after_ns) {
+    } else if (is_attack_untested(o)) {
         tc_text_add(t, "nothing was decided under the attack or after it");
         if (!has_work(o)) {
             tc_text_add(t, ": ");
@@ -207,7 +221,7 @@ void tc_recovery_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_r
         tc_text_add(&t, "stood still with more than f faulty; ");
     else if (describe_doubt(o, &t))
         result->status = TC_INCONCLUSIVE;
-    else if (is_mostly_unjudged(o))
+    else if (is_mostly_unjudged(o, o->end_ns))
         result->status = TC_NOT_JUDGED;
     if (result->status == TC_INCONCLUSIVE)
         snprintf(result->untested, sizeof result->untested, "%.*s", (int)t.len - 2, result->reason);
