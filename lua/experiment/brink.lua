@@ -6,7 +6,7 @@
 local lists, messages = require "lists", require "experiment.messages"
 local shape, traffic = require "probes.lib.shape", require "probes.lib.traffic"
 
-local get, get_author = messages.get, messages.get_author
+local get, get_author, name_step = messages.get, messages.get_author, messages.name_step
 
 ---@class experiment.Brink
 local brink = {}
@@ -17,13 +17,6 @@ local LEAD_SHARE = 0.0025 -- of the view timer, by which the input precedes a ti
 -- Three replicas wait for these shares of the view timer, and then get their input at their next timer. The shares
 -- differ because the cluster file knows the view timer only roughly, and a replica may look at it only now and then.
 local WAIT_SHARES = { 0.9, 0.7, 0.5 }
-
----@param m turncoat.Message
----@return string name the same for all inputs of one step
-local function name_step(m)
-  local sequence = m.kind ~= "view_change" and get(m, "sequence") -- each sender of a view change reports its own
-  return ("%s %s %s"):format(m.type, get(m, "view"), sequence)
-end
 
 ---The replicas that count towards a step before any input has arrived, apart from the receiver.
 ---@param c turncoat.Context
@@ -43,11 +36,13 @@ end
 function brink.is_replaced(stage, node) return stage.cell.lie ~= nil and node == stage.subject end
 
 ---Makes a test for the messages that would take a correct replica past the step. It counts the others as delivered.
----@param stage experiment.Stage
+---@param c turncoat.Context
 ---@param first turncoat.Message an input of the step
+---@param traitor? turncoat.Node its inputs are kept back, too
+---@param is_replaced? fun(node: turncoat.Node): boolean no lie is to count beside the traitor's input there
 ---@return fun(m: turncoat.Message): boolean is_last_input
-local function make_test(stage, first)
-  local c, traitor, step = stage.c, stage.traitor, name_step(first)
+function brink.make_test(c, first, traitor, is_replaced)
+  local step = name_step(first)
   local phase = first.kind == "vote" and traffic.phase(c, first) or first.kind == "view_change" and first.kind
   local sequence, implied = get(first, "sequence"), list_implied(c, first)
   local counted = {} ---@type table<turncoat.Node, turncoat.Node[]> by receiver
@@ -60,7 +55,7 @@ local function make_test(stage, first)
   ---@return turncoat.Node[] signers that count for it from the beginning. The traitor does, as a lie may stand for it
   local function list_first_signers(node)
     local signers, with_traitor = lists.join { { node }, implied }, lists.join { { node, traitor }, implied }
-    return (brink.is_replaced(stage, node) or is_quorum(with_traitor)) and signers or with_traitor
+    return (is_replaced and is_replaced(node) or is_quorum(with_traitor)) and signers or with_traitor
   end
 
   ---@param m turncoat.Message an input of the step
@@ -78,8 +73,19 @@ local function make_test(stage, first)
   return function(m)
     if not m.decoded or m.to == traitor then return false end
     if name_step(m) ~= step then return m.kind == "sync" or m.kind == "certificate" end
-    local is_last = completes_step(m)
-    stage.has_reached_brink = stage.has_reached_brink or is_last
+    return completes_step(m)
+  end
+end
+
+---@param stage experiment.Stage
+---@param first turncoat.Message an input of the step
+---@return fun(m: turncoat.Message): boolean is_last_input
+local function make_test(stage, first)
+  local step = name_step(first)
+  local test = brink.make_test(stage.c, first, stage.traitor, function(node) return brink.is_replaced(stage, node) end)
+  return function(m)
+    local is_last = test(m)
+    stage.has_reached_brink = stage.has_reached_brink or is_last and name_step(m) == step
     return is_last
   end
 end
@@ -108,19 +114,20 @@ function brink.hold_for_lies(stage, m)
   return stage.brinks[step] == true
 end
 
----@param stage experiment.Stage
+---Calls `release` when a message would arrive just before the replica's next timer.
+---@param c turncoat.Context
+---@param clock experiment.Stage|turncoat.Context sets the script's timers
 ---@param node turncoat.Node
 ---@param release fun()
 ---@param ends number the time after which no timer is awaited
-local function release_at_timer(stage, node, release, ends)
-  local c = stage.c
+function brink.release_at_timer(c, clock, node, release, ends)
   local timer, lead = c:next_timer(node), c.latency + LEAD_SHARE * c.view_timeout
   if not timer or c.now + timer > ends then
     release()
   elseif timer >= lead then
-    stage:after(timer - lead, release)
+    clock:after(timer - lead, release)
   else -- no message can arrive before this timer
-    stage:after(timer + lead, function() release_at_timer(stage, node, release, ends) end)
+    clock:after(timer + lead, function() brink.release_at_timer(c, clock, node, release, ends) end)
   end
 end
 
@@ -132,7 +139,7 @@ function brink.hold_until_timers(stage, first)
   local ends = c.now + 2 * c.view_timeout
   for at, node in ipairs(lists.first(list_receivers(stage, first), #WAIT_SHARES)) do
     local release = stage:hold(function(m) return m.to == node and is_last_input(m) end)
-    stage:after(WAIT_SHARES[at] * c.view_timeout, function() release_at_timer(stage, node, release, ends) end)
+    stage:after(WAIT_SHARES[at] * c.view_timeout, function() brink.release_at_timer(c, stage, node, release, ends) end)
   end
   stage.is_judged_twice = true
 end

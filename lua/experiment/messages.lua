@@ -23,16 +23,30 @@ function messages.get(m, name) return m:has(name) and m[name] or nil end
 function messages.get_author(m) return messages.get(m, "signer") or m.from end
 
 ---@param m turncoat.Message
+---@return string name the same for all inputs of one step
+function messages.name_step(m)
+  local sequence = m.kind ~= "view_change" and messages.get(m, "sequence") -- each of their senders reports its own
+  return ("%s %s %s"):format(m.type, messages.get(m, "view"), sequence)
+end
+
+---@param m turncoat.Message
 ---@return boolean is_help it may bring its receiver closer to a decision, unlike a heartbeat or a handshake
 function messages.is_help(m) return messages.IS_STATEMENT[m.kind] or m.kind == "sync" end
+
+---@param m turncoat.Message
+---@param other turncoat.Message
+---@return boolean is_same both have the same view and sequence number
+function messages.is_in_slot(m, other)
+  return messages.get(other, "view") == messages.get(m, "view")
+    and messages.get(other, "sequence") == messages.get(m, "sequence")
+end
 
 ---@param m turncoat.Message
 ---@param lie turncoat.Message
 ---@return boolean is_same it is still a statement of the same type and replica for the same slot
 function messages.is_for_same_slot(m, lie)
   if not lie.decoded or lie.type ~= m.type or messages.get_author(lie) ~= messages.get_author(m) then return false end
-  return messages.get(lie, "view") == messages.get(m, "view")
-    and messages.get(lie, "sequence") == messages.get(m, "sequence")
+  return messages.is_in_slot(m, lie)
 end
 
 ---@param m turncoat.Message

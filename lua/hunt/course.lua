@@ -135,7 +135,7 @@ local function prolong(c, run)
     if at and type(at) ~= "string" then
       needed = math.max(needed, type(at) == "table" and (at.decisions or 0) + (at.nth or 0) + 1 or at)
     end
-    if run.matchers[at] and run.is_written then -- each replica must have had its turn to lead
+    if run.matchers[at] and run.is_written and not at.nth then -- each replica must have had its turn to lead
       needed = math.max(needed, (at.decisions or 0) + run.n + RECOVERED)
     end
   end

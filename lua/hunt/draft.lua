@@ -67,6 +67,7 @@ end
 ---@field has_clients boolean? the first survey saw their messages
 ---@field life Life in which the run takes place
 ---@field able table<string, boolean> the kinds of fault that the cluster can have
+---@field add fun(self: Draft, name: string, given?: table): table?
 local Draft = { kinds = kinds }
 Draft.__index = Draft
 

@@ -215,6 +215,8 @@ faults.split_locks = {
 
 faults.scene = schedule.use "scenes"
 
+faults.brink = schedule.use "fault_brink"
+
 faults.cluster = schedule.use "setups".kind
 
 faults.pause = {

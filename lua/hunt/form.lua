@@ -133,7 +133,7 @@ local function find_event_mistake(event, n)
   if form.is_crash_point(event) then return find_point_mistake(event, n) end
   if type(event) == "table" then
     if event.by ~= nil and not is_nodes(event.by, n) then return "by: expected replicas of this cluster, or roles" end
-    return find_filter_mistake(event, make_key_set(form.FILTERS, { "by", "decisions" }), n)
+    return find_filter_mistake(event, make_key_set(form.FILTERS, { "by", "decisions", "nth" }), n)
   end
   if event == nil or event == "restart" or event == "scene" or math.type(event) == "integer" then return nil end
   return 'at, ends: expected a number of decisions, "restart", "scene" or { kind = … }'

@@ -6,6 +6,7 @@ local traitor, fields = schedule.use "lies_traitor", schedule.use "fields"
 local try, get, recall = traitor.try, require "experiment.messages".get, traitor.recall
 
 local lies = { parents = schedule.use "lies_parents" }
+lies.assemble = schedule.use "lies_assembled"
 for name, kind in pairs(fields.kinds) do
   lies[name] = kind
 end

@@ -1,5 +1,7 @@
 -- Turns the keys of a schedule's faults and events into patterns, which c:matcher checks and matches.
 
+local messages = require "experiment.messages"
+
 ---@class ScheduleMatching
 local matching = {}
 
@@ -14,6 +16,7 @@ local matching = {}
 ---@field by? ScheduleNodes
 ---@field from? ScheduleNodes
 ---@field to? ScheduleNodes
+---@field nth? integer of an event
 
 ---@param c turncoat.Context
 ---@param run PartRun
@@ -114,6 +117,27 @@ function matching.compile_fault(c, run, f, state)
   return function(m) return is_sent(m) or is_received(m) end
 end
 
+---Counts the steps from the next proposal on, so that their numbers do not depend on where in a slot an attack begins.
+---@param fits ScheduleMatcher
+---@param nth integer
+---@return ScheduleMatcher is_nth whether the message belongs to the nth step that fits
+local function count_steps(fits, nth)
+  local places, count, first = {}, 0, nil
+  return function(m)
+    if not m.decoded then return false end
+    local sequence = messages.get(m, "sequence")
+    first = first or m.kind == "propose" and (sequence or 0)
+    local is_older = m.kind == "vote" and first and (sequence or first) < first
+    if not first or is_older or not fits(m) then return false end
+    local step = messages.name_step(m)
+    if not places[step] then
+      count = count + 1
+      places[step] = count
+    end
+    return places[step] == nth
+  end
+end
+
 ---The messages of an event. Its roles are looked up for each message that has the right name.
 ---@param c turncoat.Context
 ---@param run PartRun
@@ -123,6 +147,7 @@ function matching.compile_event(c, run, event)
   local pattern = make_pattern(event, event[1])
   pattern.from = c.replicas
   local has_name = compile(c, pattern)
+  if event.nth then has_name = count_steps(has_name, event.nth) end
   if not (event.by or event.from or event.to) then return has_name end
   return function(m)
     if not has_name(m) or event.from and run.is_flooding and m.decoded and m.origin == "relayed" then return false end

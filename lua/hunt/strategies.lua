@@ -19,6 +19,7 @@ local DECISIONS_MAX = 6
 
 ---@type table<string, Strategy>
 local strategies = { swarm = schedule.use "swarm", operations = schedule.use "operations" }
+strategies.brink = schedule.use "brinks"
 
 strategies.random = {
   needs = { "drop" },

@@ -327,16 +327,15 @@ static bool print_family(const char *lua_dir, const char *name)
 
 static bool print_strategy(const char *name)
 {
-    const bool needs_cluster = strcmp(name, tc_draws_operations.name) == 0;
-    const struct tc_adversary_class *strategy = needs_cluster ? &tc_draws_operations : tc_adversary_find(name);
-    if (strcmp(name, tc_draws_swarm.name) == 0)
-        strategy = &tc_draws_swarm;
+    const struct tc_adversary_class *strategy = tc_draws_find_strategy(name);
+    if (!strategy)
+        strategy = tc_adversary_find(name);
     if (!strategy)
         return false;
     printf("strategy %s: %s\n", name, strategy->summary);
     print_entry("strategy", name, "details");
     printf("source    %s\nrun       turncoat hunt %s --strategy %s\n", strategy->source,
-           needs_cluster ? "--cluster mine.lua" : "hunt-pbft", name);
+           strategy == &tc_draws_operations ? "--cluster mine.lua" : "hunt-pbft", name);
     return true;
 }
 

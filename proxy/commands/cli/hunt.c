@@ -161,12 +161,13 @@ static int check_strategy(const char *name, struct tc_error *err)
     if (named && named->is_for_models && run.world->has_processes)
         return tc_error_set(err, TC_EUSAGE, "--strategy %s expects the simulation; on processes, use %s", name,
                             tc_draws_swarm.name);
-    if (named || strcmp(name, tc_draws_swarm.name) == 0 || strcmp(name, "all") == 0)
+    if (named || tc_draws_find_strategy(name) || strcmp(name, "all") == 0)
         return 0;
     for (size_t i = 0; tc_adversaries[i]; i++)
         tc_buf_format(&known, "%s, ", tc_adversaries[i]->name);
-    return tc_error_set(err, TC_EUSAGE, "unknown strategy '%s'; expected %s%s, %s, script or all", name,
-                        tc_buf_get(&known), tc_draws_operations.name, tc_draws_swarm.name);
+    for (size_t i = 0; tc_draws_strategies[i]; i++)
+        tc_buf_format(&known, "%s, ", tc_draws_strategies[i]->name);
+    return tc_error_set(err, TC_EUSAGE, "unknown strategy '%s'; expected %sscript or all", name, tc_buf_get(&known));
 }
 
 static int read_strategies(const struct tc_arguments *a, json_t *spec, struct tc_error *err)
@@ -181,7 +182,7 @@ static int read_strategies(const struct tc_arguments *a, json_t *spec, struct tc
         if (is_among_all(tc_adversaries[i]))
             json_array_append_new(strategies, json_string(tc_adversaries[i]->name));
     tc_json_set(spec, "strategies", strategies);
-    tc_json_set(spec, "by_schedules", json_boolean(run.world->has_processes || strcmp(name, tc_draws_swarm.name) == 0));
+    tc_json_set(spec, "by_schedules", json_boolean(run.world->has_processes || tc_draws_find_strategy(name)));
     return check_strategy(name, err);
 }
 

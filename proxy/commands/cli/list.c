@@ -94,8 +94,8 @@ static void list_strategies(struct listing *list)
 {
     for (size_t i = 0; tc_adversaries[i]; i++)
         add_entry(list, tc_adversaries[i]->name, tc_adversaries[i]->summary);
-    add_entry(list, tc_draws_swarm.name, tc_draws_swarm.summary);
-    add_entry(list, tc_draws_operations.name, tc_draws_operations.summary);
+    for (size_t i = 0; tc_draws_strategies[i]; i++)
+        add_entry(list, tc_draws_strategies[i]->name, tc_draws_strategies[i]->summary);
 }
 
 /* The kinds of entries, in the order of the list. */

@@ -90,7 +90,7 @@ static json_t *pick_parents(const struct tc_hunt *hunt, const json_t *runs)
         const uint64_t seed = tc_random_mix_text(tc_draws_get_seed(hunt->spec, run), "corpus");
         char number[24];
         (void)snprintf(number, sizeof number, "%" PRIu64, run);
-        if (seed % 2 && tc_draws_has_strategy(hunt->spec, run, tc_draws_swarm.name))
+        if (seed % 2 && tc_draws_can_vary(hunt->spec, run))
             json_object_set(parents, number, tc_corpus_pick(hunt->corpus, seed));
     }
     return parents;

@@ -45,7 +45,7 @@ static void fail_hunt(struct tc_hunt *hunt, const struct tc_error *err)
 
 static bool has_corpus(const json_t *spec)
 {
-    return tc_draws_has_strategy(spec, 0, tc_draws_swarm.name) && !tc_json_is(spec, "corpus", "none");
+    return tc_draws_can_vary(spec, 0) && !tc_json_is(spec, "corpus", "none");
 }
 
 static void add_pairs(json_t *had, const json_t *pairs)

@@ -30,6 +30,10 @@
 extern const struct tc_test_source tc_draws_source;
 
 /* The strategies that only schedules have: they have a name and texts, but no functions. */
-extern const struct tc_adversary_class tc_draws_swarm, tc_draws_operations;
+extern const struct tc_adversary_class tc_draws_swarm, tc_draws_brink, tc_draws_operations;
+extern const struct tc_adversary_class *const tc_draws_strategies[]; /* ends with NULL */
+
+/* One of those; NULL: none has this name. */
+const struct tc_adversary_class *tc_draws_find_strategy(const char *name);
 
 #endif

@@ -14,11 +14,28 @@ const struct tc_adversary_class tc_draws_swarm = {
                "the runs that reach new states",
     .source = "Groce et al., Swarm testing, ISSTA'12; Meng et al., Greybox fuzzing of distributed systems, CCS'23"};
 
+const struct tc_adversary_class tc_draws_brink = {
+    .name = "brink",
+    .summary = "holds replicas one message short of several steps in a row, over two views or heights, and offers them "
+               "lies, timers and restarts; with --corpus, varies the runs that reach new states",
+    .source = "public bug reports on Tendermint and its relatives (tests/zoo/regressions)"};
+
 const struct tc_adversary_class tc_draws_operations = {
     .name = "operations",
     .summary = "one incident of operation in each run, such as a power loss, a damaged disk, a joining replica or an "
                "upgrade, often beside a fault of the network or a lie",
     .source = "operators' public reports on CometBFT, Cosmos SDK and Fabric networks"};
+
+const struct tc_adversary_class *const tc_draws_strategies[] = {&tc_draws_swarm, &tc_draws_brink, &tc_draws_operations,
+                                                                NULL};
+
+const struct tc_adversary_class *tc_draws_find_strategy(const char *name)
+{
+    size_t i = 0;
+    while (tc_draws_strategies[i] && strcmp(tc_draws_strategies[i]->name, name) != 0)
+        i++;
+    return tc_draws_strategies[i];
+}
 
 uint64_t tc_draws_get_seed(const json_t *spec, uint64_t run)
 {
@@ -42,6 +59,12 @@ const char *tc_draws_get_strategy(const json_t *spec, uint64_t run)
 bool tc_draws_has_strategy(const json_t *spec, uint64_t run, const char *name)
 {
     return strcmp(tc_draws_get_strategy(spec, run), name) == 0;
+}
+
+bool tc_draws_can_vary(const json_t *spec, uint64_t run)
+{
+    return tc_draws_has_strategy(spec, run, tc_draws_swarm.name) ||
+           tc_draws_has_strategy(spec, run, tc_draws_brink.name);
 }
 
 const struct tc_world *tc_draws_get_world(const json_t *spec)

@@ -34,6 +34,8 @@
 uint64_t tc_draws_get_seed(const json_t *spec, uint64_t run);
 const char *tc_draws_get_strategy(const json_t *spec, uint64_t run);
 bool tc_draws_has_strategy(const json_t *spec, uint64_t run, const char *name);
+/* Whether the run's strategy varies the schedules of a corpus. */
+bool tc_draws_can_vary(const json_t *spec, uint64_t run);
 size_t tc_draws_count_strategies(const json_t *spec);
 const struct tc_world *tc_draws_get_world(const json_t *spec);
 /* Whether its attacks are schedules, and whether its clusters perform several of them. */
