@@ -34,7 +34,9 @@ local REASONS = {
 -- The gate sees by itself that a case lacks one of these, unless that case runs anyway.
 local SEEN_BY_GATE =
   lists.set { "roles", "second", "rules", "keys", "virtual", "upgrade", "sides", "names", "time", "sync_fields" }
-local RUNS_ANYWAY = lists.set { "experiments", "silent-leader", "one-field", "lone-request" }
+local DEEP_HUNT = { "hunt strategy=brink", "roles", "decisions", "spare", "virtual", "double_votes", is_nightly = true }
+DEEP_HUNT.entry = '{ "hunt", strategy = "brink", budget = 900, corpus = BRINK_CORPUS }'
+local RUNS_ANYWAY = lists.set { "experiments", "silent-leader", "one-field", "lone-request", DEEP_HUNT[1] }
 -- What the parts of the probe need, by the names that the gate gives them.
 local PROBE_PARTS =
   { map = "virtual", decided = "decisions", sign = "signs", second = "second", ["new-view-proofs"] = "proofs" }
@@ -62,17 +64,23 @@ local function write_entry(name, args)
   return args[1] and ("{ %s, args = { %s } }"):format(code.quote(name), table.concat(args, ", ")) or code.quote(name)
 end
 
-function EXPERIMENTS.entry(has, kind)
+---@param args string[] its first arguments
+local function write_experiments(has, args)
   local without = {}
   if not has.disk then table.insert(without, "restart") end
   if not has.catch_up then table.move({ "behind", "catch-up", "border", "restart" }, 1, 4, #without + 1, without) end
   if not (has.disk and has.catch_up) then table.insert(without, "away") end
   without = lists.keys(lists.set(without))
-  local args = { kind.is_nightly and 'cover = "all"' or nil }
   if without[1] then table.insert(args, "without = " .. code.quote(table.concat(without, ","))) end
   if not has.double_votes then table.insert(args, "double_votes = false") end
   return write_entry("experiments", args)
 end
+
+function EXPERIMENTS.entry(has) return write_experiments(has, {}) end
+
+-- It takes longest, so it comes last.
+local ALL_EXPERIMENTS = { is_nightly = true, table.unpack(EXPERIMENTS) }
+function ALL_EXPERIMENTS.entry(has) return write_experiments(has, { 'cover = "all"' }) end
 
 function ODD_REPLICA.entry(has)
   local args = { not has.catch_up and "late = false" or has.snapshot and "snapshot = true" or nil }
@@ -151,7 +159,9 @@ local LATER_CASES = {
   "-- The probe sends invalid messages. The hunt tries random faults, and `runs` is the number of its tries.",
   "-- When the probe first passes, it records the replicas' reactions in the file `map`. Commit that file.",
   { "probe", "roles", "rules", "changes", better = PROBE_WITH_MAP },
+  DEEP_HUNT,
   { "hunt", "decisions", "fields", "double_votes", entry = '{ "hunt", SETTINGS }', stands_in = true },
+  ALL_EXPERIMENTS,
 }
 
 ---@class SuiteKind
@@ -256,10 +266,11 @@ function suite.write(kind, template, setup, model, tests)
   local has, subjects = list_abilities(setup, model), {}
   -- Several databases make some 200 crashes to try.
   has.time_to_crash = kind.is_nightly or not (has.whole_node or setup.is_costly)
-  local hunt = "runs = " .. ((model.stock or setup.is_costly) and kind.slow_runs or kind.runs)
+  local settings = { SETTINGS = "runs = " .. ((model.stock or setup.is_costly) and kind.slow_runs or kind.runs) }
   if kind.corpus then
     local path = project.relate(project.make_absolute(setup.facts.out), project.make_absolute(kind.corpus))
-    hunt = hunt .. ", corpus = " .. code.quote(path)
+    settings.SETTINGS = settings.SETTINGS .. ", corpus = " .. code.quote(path)
+    settings.BRINK_CORPUS = code.quote(path .. "/brink")
   end
   local untested = {}
   local lines = lists.map(lists.join { ATTACKS, tests, LATER_CASES }, function(case)
@@ -269,7 +280,7 @@ function suite.write(kind, template, setup, model, tests)
     local is_replaced = case.stands_in and not kind.is_nightly and not find_lack(EXPERIMENTS, has)
     local reason = case.reason or REASONS[is_replaced and "replaced" or find_unseen_lack(case, has)]
     local entry = type(case.entry) == "function" and case.entry(has, kind) or case.entry or code.quote(case[1])
-    entry = entry:gsub("SETTINGS", { SETTINGS = hunt }) .. ","
+    entry = entry:gsub("[%u_]+", settings) .. ","
     if reason then return ("    -- %-18s -- %s\n"):format(entry, reason) end
     untested[case[1]] = case.lack or REASONS[find_lack(case, has)]
     for part, need in pairs(not untested[case[1]] and case.parts or {}) do
@@ -290,10 +301,14 @@ end
 
 local function name_untested(line) return line:match '^%s*%["(.-)"%]%s*=' end
 
+-- A suite may have a case once without any of these keys, and once with each.
+local SECOND_KEYS = { "set", "strategy", "cover" }
+
 local function name_line(line)
-  local resized = line:match '^    [-{ ]*"([%w-]+)", set = '
-  if resized then return resized .. " resized" end
-  return line:match('^    [-{ ]*"([%w-]+)"') or line:match("^  (world) =")
+  local name, rest = line:match '^    [-{ ]*"([%w-]+)"(.*)'
+  if not name then return line:match "^  (world) =" end
+  local key = lists.find(SECOND_KEYS, function(word) return rest:find("^, [args= {]*" .. word .. " = ") end)
+  return key and name .. " " .. key or name
 end
 
 -- Removes init's lines of `untested` and its waivers. The table takes the place of the key `partial`.
