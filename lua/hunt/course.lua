@@ -129,7 +129,8 @@ end
 local function prolong(c, run)
   local needed, ends = math.max(run.least, run.is_brief and 0 or run.recovered), c.now
   for _, f in ipairs(run.faults) do
-    if f.state.stage ~= "over" then needed = math.max(needed, run.recovered) end
+    local is_of_step = run.matchers[f.at] and f.at.nth -- it may stall the cluster, which must not end the attack
+    if f.state.stage ~= "over" or is_of_step then needed = math.max(needed, run.recovered) end
     if f.state.due then ends = math.max(ends, f.state.due) end
     local at = f.state.stage == "waiting" and f.at
     if at and type(at) ~= "string" then
