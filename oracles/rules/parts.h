@@ -121,9 +121,11 @@ struct request {
     uint64_t view; /* 0: there was none */
 };
 
-/* A vote that a replica's process has sent, as two hashes. */
+/* A vote that a replica's process has sent. */
 struct cast {
-    uint64_t signature, content;
+    uint64_t signature, value; /* hashes */
+    uint64_t view, sequence;   /* these and `value` are 0 if the vote does not state them; numbers are stored plus 1 */
+    uint32_t step;
 };
 
 struct replica {

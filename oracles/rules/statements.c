@@ -109,19 +109,27 @@ static uint64_t fold_value(uint64_t hash, const struct tc_value *value)
                                           : hash;
 }
 
-static struct cast hash_cast(const struct tc_justifier *j, const struct tc_statement *s)
+static struct cast read_cast(const struct tc_justifier *j, const struct tc_statement *s)
 {
-    const bool has_own_view = j->reader->is_complete || !j->reader->lacks_view(j->protocol, s);
-    const uint64_t place = tc_random_mix(has_own_view ? s->view : 0, s->sequence);
+    const bool has_own_view = s->has_view && (j->reader->is_complete || !j->reader->lacks_view(j->protocol, s));
     return (struct cast){.signature = tc_random_fold_bytes(1, s->signature),
-                         .content = fold_value(tc_random_mix(place, tc_rules_step(j, s)), &s->value)};
+                         .value = s->value.state == TC_VALUE_ABSENT ? 0 : fold_value(1, &s->value),
+                         .view = has_own_view ? s->view + 1 : 0,
+                         .sequence = s->has_sequence ? s->sequence + 1 : 0,
+                         .step = tc_rules_step(j, s)};
+}
+
+/* A certificate may state less about its votes than they did themselves, or more. */
+static bool is_compatible(uint64_t a, uint64_t b)
+{
+    return a == 0 || b == 0 || a == b;
 }
 
 void tc_rules_note_cast(struct tc_justifier *j, uint16_t replica, const struct tc_statement *s)
 {
     struct replica *r = &j->replicas[replica];
     if (s->kind == TC_KIND_VOTE && s->signature.len > 0)
-        r->casts[r->cast_count++ % CASTS_KEPT] = hash_cast(j, s);
+        r->casts[r->cast_count++ % CASTS_KEPT] = read_cast(j, s);
 }
 
 /* Whether an attack has made this vote of a correct replica from another one, whose signature fits both. A traitor can
@@ -129,13 +137,19 @@ void tc_rules_note_cast(struct tc_justifier *j, uint16_t replica, const struct t
 static bool is_borrowed(const struct tc_justifier *j, const struct tc_message *m, uint32_t index)
 {
     const struct tc_statement *s = &m->statements[index];
-    const bool is_made_vote = m->touched && index == 0 && s->kind == TC_KIND_VOTE && s->signature.len > 0;
+    const bool is_made_vote = m->touched && s->kind == TC_KIND_VOTE && s->signature.len > 0;
     if (!is_made_vote || (j->env.byzantine && tc_nodeset_has(j->env.byzantine, s->signer)))
         return false;
-    const struct cast vote = hash_cast(j, s), *casts = j->replicas[s->signer].casts;
+    const struct cast *casts = j->replicas[s->signer].casts;
+    struct cast vote = read_cast(j, s);
     bool has_signed_other = false;
+    if (index > 0 && j->rules->has_blocks) /* a certified block tells its own place */
+        vote.view = vote.sequence = 0;
+    if (index > 0 && vote.step == TC_STEP(TC_KIND_VOTE, j->rules->last)) /* a decision holds in any view */
+        vote.view = 0;
     for (const struct cast *cast = casts; cast < casts + CASTS_KEPT; cast++) {
-        if (cast->signature == vote.signature && cast->content == vote.content)
+        if (cast->signature == vote.signature && cast->step == vote.step && is_compatible(cast->view, vote.view) &&
+            is_compatible(cast->sequence, vote.sequence) && is_compatible(cast->value, vote.value))
             return false;
         has_signed_other |= cast->signature == vote.signature;
     }

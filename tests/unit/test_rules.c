@@ -412,6 +412,52 @@ static void a_vote_before_its_proposal_counts(void **state)
 #undef REST
 }
 
+/* Signatures cannot be verified here, so each one fits every vote. */
+static void a_borrowed_signature_does_not_count_in_a_certificate(void **state)
+{
+    /* clang-format off */
+#define SIGNED(preset, prepare)                                                                                        \
+    "sign = ed25519 { over = without 'g', into = 'g' }, says = { p = propose(slot, { sign = false, carries = { qc = 'qc' } })," \
+    " prepare = vote('prepare', " prepare ", { signer = 'by' }), commit = vote('commit', slot, { signer = 'by' }),"   \
+    " qc = certificate('prepare', slot, { sign = false, carries = { ['l[]'] = vote('prepare', slot, { signer = 'by' }) } })," \
+    " cc = certificate('commit', slot, { sign = false, carries = { ['l[]'] = 'commit' } }),"                           \
+    " vc = view_change { view = 'v' }, nv = new_view { view = 'v' } }, rules = " preset
+#define FLAT                    SIGNED("pbft { proposal_votes = false }", "slot")
+#define VIEWLESS                SIGNED("pbft { proposal_votes = false }", "{ view = 'of value', sequence = 's', value = 'x' }")
+#define CHAINED                 SIGNED("hotstuff { phases = { 'prepare' }, decide = chain(3), lock = 2 }", "slot")
+#define VOTE(type, v, x, by, g) STATEMENT(type, v, 1, x) ",'by':" #by ",'g':'" g #by "'}"
+#define CAST(type, v, x, g)     "0-3 " VOTE(type, v, x, 0, g) "\n1-3 " VOTE(type, v, x, 1, g) "\n2-3 " VOTE(type, v, x, 2, g) "\n"
+#define VOTES(name, type, v, x, g)                                                                                     \
+    STATEMENT(name, v, 1, x) ",'l':[" VOTE(type, v, x, 0, g) "," VOTE(type, v, x, 1, g) "," VOTE(type, v, x, 2, g) "]}"
+#define OFFERED(v, x)           "0>* " PROPOSE(v, 1, x) CAST("prepare", v, x, "p")
+#define COMMITS(v, x)           "3>0 " VOTE("commit", v, x, 3, "c") "\n"
+#define CHILD(v, x)             "1>* " PROPOSE(1, 1, a) CAST("prepare", 1, a, "p")                                     \
+    "3!1 " STATEMENT("p", 3, 2, c) ",'qc':" VOTES("qc", "prepare", v, x, "p") "}\n"                                    \
+    "1>0 " STATEMENT("prepare", 3, 2, c) ",'by':1,'g':'q'}\n"
+    static const struct history cases[] = {
+        {"the votes as they were cast", FLAT, OFFERED(0, a) "0!3 " VOTES("qc", "prepare", 0, a, "p") "\n" COMMITS(0, a), ""},
+        {"votes without a view", VIEWLESS, OFFERED(0, a) "0!3 " VOTES("qc", "prepare", 0, a, "p") "\n" COMMITS(0, a), ""},
+        {"unseen signatures", FLAT, OFFERED(0, a) "0!3 " VOTES("cc", "commit", 0, a, "c") "\n3= 1 a\n", ""},
+        {"another phase", FLAT, OFFERED(0, a) "0!3 " VOTES("cc", "commit", 0, a, "p") "\n3= 1 a\n", "decide"},
+        {"a replica's own certificate", FLAT, OFFERED(0, a) "0>3 " VOTES("cc", "commit", 0, a, "p") "\n3= 1 a\n", ""},
+        {"another value", FLAT, "0!3 " PROPOSE(0, 1, b) "0>1 " PROPOSE(0, 1, a) "0>2 " PROPOSE(0, 1, a) CAST("prepare", 0, a, "p")
+         "0!3 " VOTES("qc", "prepare", 0, b, "p") "\n" COMMITS(0, b), "commit"},
+        {"another view", FLAT, OFFERED(0, a) "0>1 " CHANGE(1) "2>1 " CHANGE(1) "3>1 " CHANGE(1) "1>* {'t':'nv','v':1}\n" "1>* " PROPOSE(1, 1, a)
+         "0!3 " VOTES("qc", "prepare", 1, a, "p") "\n" COMMITS(1, a), "commit"},
+        {"a true decision with another view", FLAT, OFFERED(0, a) "0>* " VOTE("prepare", 0, a, 0, "p") "\n1>* " VOTE("prepare", 0, a, 1, "p")
+         "\n2>* " VOTE("prepare", 0, a, 2, "p") "\n" CAST("commit", 0, a, "c") "0!3 " VOTES("cc", "commit", 1, a, "c") "\n3= 1 a\n", ""},
+        {"a chain's genuine parent", CHAINED, CHILD(1, a), ""},
+        {"a chain's parent with another view", CHAINED, CHILD(2, a), ""},
+        {"a chain's other parent", CHAINED, CHILD(1, b), "prepare"},
+    };
+    /* clang-format on */
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct outcome outcome = judge_history(cases[i].rules, cases[i].events);
+        if (strcmp(outcome.rule, cases[i].broken) != 0)
+            fail_msg("%s: expected '%s', found '%s': %s", cases[i].name, cases[i].broken, outcome.rule, outcome.text);
+    }
+}
+
 static void a_wiped_replica_still_needs_its_preconditions(void **state)
 {
     /* clang-format off */
@@ -442,6 +488,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_wiped_replica_still_needs_its_preconditions),
+        cmocka_unit_test(a_borrowed_signature_does_not_count_in_a_certificate),
         cmocka_unit_test(rules_that_demanded_nothing_are_not_applied),
         cmocka_unit_test(each_rule_fires_where_it_must_and_nowhere_else),
         cmocka_unit_test(a_quorum_of_one_may_decide_before_it_sends),
