@@ -1,7 +1,7 @@
 -- Which new views does a backup follow, and does it stay out of the views that it has left?
 local change, offer, premises = probe.use "change", probe.use "offer", probe.use "premises"
 local proofs, scene, trial = probe.use "proofs", probe.use "scene", probe.use "trial"
-local entry, names = probe.use "entry", probe.use "names"
+local entry, names, takeover = probe.use "entry", probe.use "names", probe.use "takeover"
 
 local function with_signers(fill, is_optional)
   return function(c, o)
@@ -85,7 +85,7 @@ local function list_questions(c)
   if not premises.has_view_changes(rules) then return list end
   local function add(name, text, q)
     q.name, q.text, q.limit, q.wait = "new-view-" .. name, text, 600 * c.slowness, 1 / 2
-    q.series, q.alone = q.attempt and name or "entry", q.leads and not rules.rounds
+    q.series, q.alone = q.attempt and name or "entry", q.lie or q.leads and not rules.rounds
     list[#list + 1] = q
   end
   add("non-leader", "a new view of a replica that does not lead", {
@@ -99,6 +99,9 @@ local function list_questions(c)
   )
   if rules.leaves then add("left", "a proposal of the view that it has left", { attempt = attempt_left }) end
   if rules.leaves and not rules.rounds then add("old", "the new view of a past view", { attempt = attempt_rewind }) end
+  if not c:carries("new_view", "view_change") and not c:carries("propose", "view_change") then
+    add("unproved-omits", "another value than the committed one, without a proof", { lie = takeover.proposal })
+  end
   if premises.find(rules.enter, "proposal") then return list end -- backups take the leader's word
   for i, doubt in ipairs(proofs.doubts) do
     add(doubt.name, "a new view with " .. doubt.text:format("view change"), {
@@ -125,5 +128,5 @@ return probe "new-views" {
   summary = "Which new views does a backup follow, and does it stay out of the views that it has left?",
   tags = { "slow" },
   questions = list_questions,
-  ask = function(c, q) return change.ask(c, q, q.attempt or entry.attempt) end,
+  ask = function(c, q) return (q.lie and takeover.ask or change.ask)(c, q, q.attempt or entry.attempt) end,
 }

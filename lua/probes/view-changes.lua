@@ -1,7 +1,7 @@
 -- Which view changes does the next leader count? It gets one fewer than a quorum, and then a doubtful one. And does a
 -- backup follow a single view change?
 local ballots, change, lead, premises = probe.use "ballots", probe.use "change", probe.use "lead", probe.use "premises"
-local suspicion = probe.use "suspicion"
+local suspicion, takeover = probe.use "suspicion", probe.use "takeover"
 
 -- The traitor's view change with a single vote as the proof of one report: that of the scene's slot, or the first.
 local function strip_report(is_of_slot)
@@ -50,6 +50,10 @@ local function list_questions(c)
       differs = { "certificates" },
       is_step = overlooks,
     })
+    add("newer-unproved-report", "an invented report that outranks a committed value", {
+      lie = takeover.report,
+      alone = true,
+    })
   end
   list[#list + 1] = {
     name = "join-alone",
@@ -66,5 +70,5 @@ return probe "view-changes" {
   summary = "Which view changes does the next leader count, and how many make a backup join them?",
   tags = { "slow" },
   questions = list_questions,
-  ask = function(c, q) return change.ask(c, q, q.attempt or lead.attempt) end,
+  ask = function(c, q) return (q.lie and takeover.ask or change.ask)(c, q, q.attempt or lead.attempt) end,
 }
