@@ -11,10 +11,6 @@ local RESPECTS = {
   ["other-phase"] = { "certificates", "type" },
 }
 
-local function with_signers(of, fill)
-  return function(c, o) return proofs.change(c, o.genuine, of, fill, nil, o.known) end
-end
-
 local function of_phase_before(_, o)
   local m, why = o.before:relabel(o.genuine.type)
   return m and m:sign(o.traitor), why
@@ -31,54 +27,33 @@ local function of_earlier_slot(_, o)
   return o.genuine:spoil() and m:sign(o.traitor) or m
 end
 
-local function list_series(c, list, step, of, rank)
-  local series = step .. "-certificate"
-  local function add(name, text, doubt, suits)
-    list[#list + 1] = {
-      name = series .. "-" .. name,
-      text = step .. " on a certificate " .. text,
-      doubt = doubt,
-      suits = suits,
-      group = "leader",
-      series = series,
-      step = step,
-      of = of,
-      reads_once = true,
-      limit = 300 * c.slowness,
-      differs = RESPECTS[name] or { "certificates" },
-      remake = with_signers(of, proofs.keep),
-    }
+local function has_earlier(_, o) return o.earlier end
+
+local function list_series(c, list, step, of)
+  local series, rank = step .. "-certificate", premises.rank(c.rules, step)
+  local function add(name, text, q)
+    q.name, q.text, q.group, q.series, q.step, q.of = series .. "-" .. name, step .. text, "leader", series, step, of
+    q.limit, q.remake = 300 * c.slowness, proofs.with_signers(of, proofs.keep)
+    list[#list + 1] = q
   end
+  local function add_doubt(name, text, q)
+    q.reads_once, q.differs, q.is_short = true, RESPECTS[name] or { "certificates" }, name == "short"
+    q.unless = q.unless or rank > 1 and series .. "-none" or nil
+    add(name, " on a certificate " .. text, q)
+  end
+  if rank > 1 then add("none", (" before the message with the certificate of %ss has come"):format(of), {}) end
   for i, doubt in ipairs(proofs.doubts) do
-    add(doubt.name, "with " .. doubt.text:format(of), with_signers(of, doubt.fill))
-    list[#list].is_short = doubt.name == "short"
-    list[#list].unless = i > 2 and series .. "-short" or nil
+    local q = { doubt = proofs.with_signers(of, doubt.fill), unless = i > 2 and series .. "-short" or nil }
+    add_doubt(doubt.name, "with " .. doubt.text:format(of), q)
   end
-  if rank > 1 then add("other-slot", "of an earlier slot", of_earlier_slot, function(_, o) return o.earlier end) end
-  if rank > 2 then add("other-phase", "of the phase before", of_phase_before) end
+  if rank > 1 then add_doubt("other-slot", "of an earlier slot", { doubt = of_earlier_slot, suits = has_earlier }) end
+  if rank > 2 then add_doubt("other-phase", "of the phase before", { doubt = of_phase_before }) end
 end
 
 local function list_questions(c)
   local list = {}
   for _, use in ipairs(offer.list_certificates(c)) do
-    local step, rank = use.step, premises.rank(c.rules, use.step)
-    local none = rank > 1 and step .. "-certificate-none" or nil
-    list[#list + 1] = none
-      and {
-        name = none,
-        text = ("%s before the message with the certificate of %ss has come"):format(step, use.of),
-        group = "leader",
-        series = step .. "-certificate",
-        step = step,
-        of = use.of,
-        limit = 300 * c.slowness,
-        remake = with_signers(use.of, proofs.keep),
-      }
-    local first = #list + 1
-    list_series(c, list, step, use.of, rank)
-    for i = first, #list do
-      list[i].unless = list[i].unless or none
-    end
+    list_series(c, list, use.step, use.of)
   end
   return list
 end

@@ -145,11 +145,9 @@ end
 local function change_proof(stage, make)
   return function(c, o, which)
     local genuine = o.vote or o.genuine
-    for _, row in ipairs(c.types) do
-      if row.aggregate and row.name == genuine.type then
-        absent[stage.series] = "an aggregate signature has no parts: the probe `certificates` asks about its shares"
-        return nil, absent[stage.series]
-      end
+    if (shape.find_row(c, genuine.type) or {}).aggregate then
+      absent[stage.series] = "an aggregate signature has no parts: the probe `certificates` asks about its shares"
+      return nil, absent[stage.series]
     end
     local obstacle
     if not which then
@@ -167,9 +165,9 @@ local function change_proof(stage, make)
   end
 end
 
--- With stage.is_known, another probe asks the basic questions.
-local function list_proof(c, list, stage)
-  local first
+-- The further arguments are the parts of the stage. With stage.is_known, another probe asks the basic questions.
+local function list_proof(c, list, ...)
+  local stage, first = merge(...), nil
   for _, doubt in ipairs(members.list_doubts(c, stage.of)) do
     if not (doubt.is_basic and stage.is_known) and (stage.proves_slot or not doubt.of_proposal) then
       local q = add_question(c, list, stage, doubt.name, {
@@ -192,10 +190,8 @@ local function list_view_proofs(c, list)
     list_proof(
       c,
       list,
-      merge(
-        ENTRY,
-        { series = "new-view-proof", noun = "a new view", of = "view_change", is_known = true, is_unasked = true }
-      )
+      ENTRY,
+      { series = "new-view-proof", noun = "a new view", of = "view_change", is_known = true, is_unasked = true }
     )
   end
   if not (rules.reports and rules.adopts and carries_votes(c, "view_change")) then return end
@@ -203,49 +199,39 @@ local function list_view_proofs(c, list)
   list_proof(
     c,
     list,
-    merge(
-      LEAD,
-      report,
-      { series = "report", noun = "a prepared certificate", prepared = "traitor", is_step = change.find_adopted }
-    )
+    LEAD,
+    report,
+    { series = "report", noun = "a prepared certificate", prepared = "traitor", is_step = change.find_adopted }
   )
   if opening == "propose" and carries_votes(c, opening) then
-    list_proof(
-      c,
-      list,
-      merge(ENTRY, report, {
-        series = "justification",
-        noun = "a repeated proposal",
-        is_prepared = true,
-        is_unasked = true,
-        is_last = not rules.rounds,
-      })
-    )
+    list_proof(c, list, ENTRY, report, {
+      series = "justification",
+      noun = "a repeated proposal",
+      is_prepared = true,
+      is_unasked = true,
+      is_last = not rules.rounds,
+    })
   end
 end
 
 local function list_decision_proofs(c, list)
   local quorum = not c.rules.blocks and c.f > 0 and premises.find(c.rules.decide, "quorum")
   if not quorum then return end
-  local stage, has_row = { attempt = lag.attempt, of = quorum.of, reads_once = true }, false
+  local stage = { attempt = lag.attempt, of = quorum.of, reads_once = true }
+  local function is_proof(row) return row.kind == "certificate" and row.phase == quorum.of and row.placed end
   if c:carries("sync", "certificate") then
-    return list_proof(
-      c,
-      list,
-      merge(stage, { series = "transfer-proof", noun = "a catch-up message", carrier = "sync", is_known = true })
-    )
-  end
-  for _, row in ipairs(c.types) do
-    has_row = has_row or row.kind == "certificate" and row.phase == quorum.of and row.placed
-  end
-  if has_row then
     list_proof(
       c,
       list,
-      merge(
-        stage,
-        { series = "decision", noun = "a proof of a decision", carrier = "certificate", is_collected = false }
-      )
+      stage,
+      { series = "transfer-proof", noun = "a catch-up message", carrier = "sync", is_known = true }
+    )
+  elseif lists.any(c.types, is_proof) then
+    list_proof(
+      c,
+      list,
+      stage,
+      { series = "decision", noun = "a proof of a decision", carrier = "certificate", is_collected = false }
     )
   end
 end
@@ -258,15 +244,8 @@ local function list_carried_makers(c, o)
   for which, found in ipairs(members.list_certificates(m)) do
     local of = members.name_content(c, found, m)
     for _, doubt in ipairs(not seen[of] and members.list_doubts(c, of) or {}) do
-      makers[#makers + 1] = function()
-        return doubt.make {
-          c = c,
-          m = m,
-          which = which,
-          s = o.s,
-          traitor = o.traitor,
-        }
-      end
+      local proof = { c = c, m = m, which = which, s = o.s, traitor = o.traitor }
+      makers[#makers + 1] = function() return doubt.make(proof) end
     end
     seen[of] = true
   end
@@ -286,11 +265,8 @@ local function list_carried_makers(c, o)
 end
 
 local function list_carrier(c, list, kind)
-  local noun, is_carrier = NOUNS[kind] or kind, false
-  for _, inner in ipairs(CARRIED) do
-    is_carrier = is_carrier or c:carries(kind, inner)
-  end
-  if not is_carrier then return end
+  local noun = NOUNS[kind] or kind
+  if not lists.any(CARRIED, function(inner) return c:carries(kind, inner) end) then return end
   add_question(c, list, merge(stage_endurance(c, kind), { series = noun }), "crash", {
     text = ("a crash on a %s with false or missing statements"):format(noun),
     list_makers = list_carried_makers,
@@ -306,16 +282,12 @@ local function list_questions(c)
     end
   end
   for _, use in ipairs(offer.list_certificates(c)) do
-    list_proof(
-      c,
-      list,
-      merge(OFFER, use, {
-        series = use.step .. "-certificate",
-        noun = use.step .. " on a certificate",
-        is_known = true,
-        is_collected = not c.rules.blocks or nil,
-      })
-    )
+    list_proof(c, list, OFFER, use, {
+      series = use.step .. "-certificate",
+      noun = use.step .. " on a certificate",
+      is_known = true,
+      is_collected = not c.rules.blocks or nil,
+    })
   end
   if premises.has_view_changes(c.rules) then list_view_proofs(c, list) end
   list_decision_proofs(c, list)

@@ -48,23 +48,13 @@ local function follow(c, s, plans, route)
 end
 
 local function all_but(c, ...)
-  local is_out, nodes = {}, {}
-  for _, node in ipairs { ... } do
-    is_out[node] = true
-  end
-  for _, node in ipairs(scene.members(c)) do
-    nodes[#nodes + 1] = not is_out[node] and node or nil
-  end
-  return nodes
+  local is_out = lists.set { ... }
+  return lists.filter(scene.members(c), function(node) return not is_out[node] end)
 end
 
 local function await_votes(c, votes, nodes)
-  return c:await(function()
-    for _, node in ipairs(nodes) do
-      if not votes[node] then return false end
-    end
-    return true
-  end, scene.patience(c))
+  local function is_missing(node) return not votes[node] end
+  return c:await(function() return not lists.any(nodes, is_missing) end, scene.patience(c))
 end
 
 local function give_votes(s, votes, nodes)

@@ -33,10 +33,6 @@ local function list_counting(c, add)
   end
 end
 
-local function with_signers(fill)
-  return function(c, o) return proofs.change(c, o.genuine, "view_change", fill, nil, o.known) end
-end
-
 local function of_earlier_view(_, o)
   local m, why = o.earlier:with { view = o.s.next_view }
   if not m or m.view ~= o.s.next_view then return nil, why or "no field of the message holds its view" end
@@ -67,7 +63,7 @@ local function list_certificates(c, add, carrier, series, noun)
       carrier = carrier,
       doubt = doubt,
       differs = differs,
-      remake = with_signers(proofs.keep),
+      remake = proofs.with_signers("view_change", proofs.keep),
       reads_once = true,
       view_least = doubt == with_low_certificate and 3 or nil, -- each epoch counts its views anew
       unless = unless,
@@ -75,7 +71,7 @@ local function list_certificates(c, add, carrier, series, noun)
   end
   for i, doubt in ipairs(proofs.doubts) do
     local text, unless = "with " .. doubt.text:format("timeout"), i > 2 and series .. "-short" or nil
-    add_doubt(doubt.name, text, with_signers(doubt.fill), { "content", "certificates" }, unless)
+    add_doubt(doubt.name, text, proofs.with_signers("view_change", doubt.fill), { "content", "certificates" }, unless)
   end
   if carrier == "new_view" then
     add_doubt("other-view", "with the timeouts of an earlier view", of_earlier_view, { "content", "certificates" })

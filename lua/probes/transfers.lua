@@ -140,46 +140,27 @@ local function list_questions(c)
     list[#list + 1] = q
   end
   if c.f == 0 then return list end
+  local function add_false(name, text, series, copies)
+    add(name, text, "alone", { series = series, copies = copies, doubt = true })
+  end
   if next(find_types(c)) then
-    add(
-      "alone",
-      "a single catch-up message with a false decision",
-      "alone",
-      { series = "alone", copies = 1, doubt = true }
-    )
-    add(
-      "twice",
-      "the same false catch-up message, sent f + 1 times",
-      "alone",
-      { series = "alone", copies = c.f + 1, doubt = true }
-    )
-    add("last", "a false catch-up message after f true ones", "alone", { series = "last", copies = 1, doubt = true })
+    add_false("alone", "a single catch-up message with a false decision", "alone", 1)
+    add_false("twice", "the same false catch-up message, sent f + 1 times", "alone", c.f + 1)
+    add_false("last", "a false catch-up message after f true ones", "last", 1)
   end
   local quorum = not c.rules.blocks and c:carries("sync", "certificate") and premises.find(c.rules.decide, "quorum")
-  for _, doubt in ipairs(quorum and proofs.doubts or {}) do
-    add(doubt.name, "a catch-up message whose certificate has " .. doubt.text:format(quorum.of), "short", {
-      attempt = lag.attempt,
-      series = "proof",
-      group = "proof",
-      carrier = "sync",
-      of = quorum.of,
-      reads_once = true,
-      differs = { "certificates", "signer" },
-      doubt = function(now, o, which) return proofs.change(now, o.genuine, quorum.of, doubt.fill, which) end,
-    })
+  if not quorum then return list end
+  local function add_proof(name, text, first, doubt, differs)
+    local q = { attempt = lag.attempt, series = "proof", group = "proof", carrier = "sync", reads_once = true }
+    q.of, q.doubt, q.differs = quorum.of, doubt, differs
+    add(name, "a catch-up message " .. text, first, q)
   end
-  if quorum then
-    add("body", "a catch-up message with a true certificate beside another block", "body", {
-      attempt = lag.attempt,
-      series = "proof",
-      group = "proof",
-      carrier = "sync",
-      of = quorum.of,
-      reads_once = true,
-      differs = { "content", "signer", "value" },
-      doubt = change_body,
-    })
+  for _, doubt in ipairs(proofs.doubts) do
+    local text = "whose certificate has " .. doubt.text:format(quorum.of)
+    add_proof(doubt.name, text, "short", proofs.with_signers(quorum.of, doubt.fill), { "certificates", "signer" })
   end
+  local text = "with a true certificate beside another block"
+  add_proof("body", text, "body", change_body, { "content", "signer", "value" })
   return list
 end
 

@@ -36,13 +36,7 @@ function applies.translate(c, name)
   return name == "prepare" and phases[1] or name == "commit" and phases[#phases] or name
 end
 
----Whether the protocol has messages of this kind.
----@param c turncoat.Context
----@param kind string
----@return boolean
-function applies.has_kind(c, kind)
-  return lists.any(c.types, function(row) return row.kind == kind end)
-end
+applies.has_kind = require("probes.lib.shape").has_kind
 
 ---Whether the first replica to take the step needs one of the withheld preconditions to meet this one.
 ---@param rules Rules

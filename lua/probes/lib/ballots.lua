@@ -6,8 +6,7 @@
 -- A question is skipped if it changes a signature, signer, view or value that the protocol file does not place in a
 -- field.
 local names, traffic, trial = probe.use "names", probe.use "traffic", probe.use "trial"
-
-local premises = probe.use "premises"
+local lists, premises = require "lists", probe.use "premises"
 
 local ballots = {}
 
@@ -24,7 +23,7 @@ local ballots = {}
 ---@field earlier? Message the traitor's vote for an earlier slot
 ---@field other_phase? Message the traitor's vote in another phase of the slot
 
-local function join(a, b) return table.move(b, 1, #b, #a + 1, table.move(a, 1, #a, 1, {})) end
+local function join(...) return lists.join { ... } end
 
 ---Replicas that make a quorum with those counted and the pivot, but not without the pivot.
 ---@param c table
@@ -36,12 +35,12 @@ local function join(a, b) return table.move(b, 1, #b, #a + 1, table.move(a, 1, #
 function ballots.fall_short(c, is_quorum, counted, voters, pivot)
   if is_quorum(counted) then return nil end
   for _, direction in ipairs { 1, -1 } do -- the weakest first, then the strongest
-    local sorted, chosen = join(voters, {}), {}
+    local sorted, chosen = join(voters), {}
     table.sort(sorted, function(a, b) return direction * c:power(a) < direction * c:power(b) end)
     for _, node in ipairs(sorted) do
-      if not is_quorum(join(join(counted, chosen), { node })) then chosen[#chosen + 1] = node end
+      if not is_quorum(join(counted, chosen, { node })) then chosen[#chosen + 1] = node end
     end
-    if not pivot or is_quorum(join(join(counted, chosen), { pivot })) then return chosen end
+    if not pivot or is_quorum(join(counted, chosen, { pivot })) then return chosen end
   end
 end
 

@@ -27,7 +27,7 @@
 --
 -- This module is optional for a user's probe. Without it, the answer of `ask` is taken as it is, and has no control
 -- run.
-local names = probe.use "names"
+local lists, names, shape = require "lists", probe.use "names", probe.use "shape"
 
 local experiment = {}
 
@@ -100,14 +100,11 @@ end
 
 -- The respects in which the two may differ, as a set.
 local function list_allowed(doubt, new, old)
-  local allowed = { value = IS_DIGESTED[doubt.m.kind] }
-  for _, respect in ipairs(doubt.differs) do
-    allowed[respect] = true
-  end
+  local allowed = lists.set(doubt.differs)
+  allowed.value = allowed.value or IS_DIGESTED[doubt.m.kind]
   -- An aggregate signature is a part of its certificate, and not the sender's.
-  for _, row in ipairs(current and allowed.certificates and current.c.types or {}) do
-    allowed.signature = allowed.signature or row.aggregate and row.name == doubt.m.type
-  end
+  local row = current and allowed.certificates and shape.find_row(current.c, doubt.m.type)
+  allowed.signature = allowed.signature or row and row.aggregate
   -- A value that only a seal tells is unknown if the signer is no member.
   if allowed.signer and new.value == nil and doubt.genuine:signatures()[1] then allowed.value = true end
   if allowed.slot then
@@ -170,9 +167,7 @@ local function check_signing(doubt)
       }
     end
   end
-  for _, respect in ipairs(doubt.differs) do
-    if respect == "signature" then return nil end
-  end
+  if lists.has(doubt.differs, "signature") then return nil end
   if doubt.differs[1] == "signer" and doubt.genuine:spoil() and not doubt.genuine:verify() then
     return {
       answer = "inconclusive",

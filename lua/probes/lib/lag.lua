@@ -22,13 +22,7 @@ end
 ---@param c table
 ---@param s Scene
 ---@return integer
-function lag.find_front(c, s)
-  local sequence = s.sequence
-  for _, node in ipairs(c.replicas) do
-    sequence = math.max(sequence, c:decided(node) or 0)
-  end
-  return sequence
-end
+function lag.find_front(c, s) return math.max(s.sequence, states.find_front(c)) end
 
 ---For scene.open: any slot with a subject will do.
 ---@param s Scene
@@ -140,7 +134,7 @@ function lag.attempt(c, q, doubt)
   end
   if not m then return "skipped", s, why end
 
-  function s.has_stepped() return (c:decided(s.subject) or -1) >= s.sequence end
+  function s.has_stepped() return s:shows_step "decide" end
   if doubt then s:give_doubtful(m, traitor, genuine, q.differs) end
   local control = not doubt and q.remake and trial.make(change_proofs, c, s, q, own, q.remake) or own
   local outcome = trial.observe(s, q, function()
@@ -148,7 +142,7 @@ function lag.attempt(c, q, doubt)
     if not (reads_answers_only and doubt) then s:give(control, traitor) end
   end)
   if reads_answers_only then s:discard(genuine) end
-  s.step = s.has_stepped() and ("replica %d decided sequence %d"):format(s.subject, s.sequence) or nil
+  s.has_stepped() -- for the evidence
   if doubt or outcome ~= "never" then return outcome, s end
   if genuine:has("path") and not reads_answers_only then
     reads_answers_only = true

@@ -186,13 +186,8 @@ local function change_own(falsify)
 end
 
 local function change_as_ballot(name)
-  for _, doubt in ipairs(ballots.doubts) do
-    if doubt.name == name then
-      return change_own(
-        function(own, p) return doubt.make(p.c, { vote = own, traitor = p.traitor, proposal = p.s.proposal }) end
-      )
-    end
-  end
+  local make = lists.find(ballots.doubts, function(doubt) return doubt.name == name end).make
+  return change_own(function(own, p) return make(p.c, { vote = own, traitor = p.traitor, proposal = p.s.proposal }) end)
 end
 
 local function spoil(m) return m:spoil() end
@@ -304,15 +299,12 @@ function members.list_doubts(c, of)
     add("mixed-phase", "a vote of an earlier phase", change_own(move_to_first_phase))
   end
   if c.rules.proposal_votes and of == c.rules.phases[1] then
-    add("proposal-bad-signature", "a proposal whose signature is wrong", change_proposal(spoil)).of_proposal = true
-    add("proposal-foreign", "a proposal that a non-member has signed", change_proposal(sign_as_stranger)).of_proposal =
-      true
-    add(
-      "proposal-non-leader",
-      "a " .. "proposal of a replica " .. "that did not lead",
-      change_proposal(sign_as_traitor)
-    ).of_proposal =
-      true
+    local function add_proposal(name, text, falsify)
+      add("proposal-" .. name, "a proposal " .. text, change_proposal(falsify)).of_proposal = true
+    end
+    add_proposal("bad-signature", "whose signature is wrong", spoil)
+    add_proposal("foreign", "that a non-member has signed", sign_as_stranger)
+    add_proposal("non-leader", "of a replica that did not lead", sign_as_traitor)
   end
   for _, row in ipairs(c.types) do
     for _, name in ipairs((row.kind == of or row.kind == "vote" and row.phase == of) and row.signatures or {}) do

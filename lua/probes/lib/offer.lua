@@ -171,12 +171,7 @@ function offer.attempt(c, q, doubt, suits, see)
     is_for_doubt = is_for_doubt or s:follows_doubt(m, q.step)
     if is_for_doubt or (scene.compare(c, m, s) or m.value == s.value and 0 or -1) >= 0 then s.step = m:copy() end
   end
-  function s.has_stepped()
-    if not s.step and q.step == "decide" and (c:decided(s.subject) or -1) >= s.sequence then
-      s.step = ("replica %d decided sequence %d"):format(s.subject, s.sequence)
-    end
-    return s.step ~= nil
-  end
+  function s.has_stepped() return s:shows_step(q.step) end
 
   if doubt then
     doubtful, why = trial.make(doubt, c, o)

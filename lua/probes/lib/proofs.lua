@@ -67,6 +67,14 @@ function proofs.change(c, m, of, fill, which, known)
   return proofs.complete_name(c, changed, m, found.signers, signers[#signers])
 end
 
+---The same as a question's `doubt`.
+---@param of string
+---@param fill function
+---@return fun(c: turncoat.Context, o: Offer, which?: integer): Message?, string?
+function proofs.with_signers(of, fill)
+  return function(c, o, which) return proofs.change(c, o.genuine, of, fill, which, o.known) end
+end
+
 ---Gives an entry that m:with_signers has added its name in all fields.
 ---@param c table
 ---@param changed Message

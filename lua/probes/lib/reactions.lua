@@ -7,7 +7,6 @@
 -- types that the scene has shown). It ends when the cluster no longer takes part.
 --
 -- All members are traitors, so that carried statements can be signed again. The oracles therefore judge nothing.
-local lists = require "lists"
 local mesh, scene, shape, states = probe.use "mesh", probe.use "scene", probe.use "shape", require "experiment.states"
 local habits, job, routes = probe.use "map-habits", probe.use "map-job", probe.use "map-routes"
 local session, stall = probe.use "map-session", probe.use "map-stall"
@@ -172,15 +171,11 @@ local function use_stall(life, s, j)
   life.last, life.is_used = turn, true
 end
 
-local function find_row(c, type)
-  return lists.find(c.types, function(row) return row.name == type end)
-end
-
 -- Only a fresh cluster shows that a type cannot be reached, or that the scene alone makes a replica crash.
 local function give_up(life, j)
   local crashed = take_crash(life)
   if life.is_used or j.memory.habits then return end
-  local row = find_row(life.c, j.type)
+  local row = shape.find_row(life.c, j.type)
   local was_timers = row and row.kind == "other" and j.expected[COUNT] -- a heartbeat comes in time by accident
   if not row or was_timers then j:skip(COUNT) end
   answer_once(j, COUNT, "unreached")
@@ -211,7 +206,7 @@ end
 
 -- Returns whether the cluster can be used further.
 local function do_job(life, j)
-  local row, idle = find_row(life.c, j.type) or { name = j.type, kind = "other" }, 0
+  local row, idle = shape.find_row(life.c, j.type) or { name = j.type, kind = "other" }, 0
   stall.timing = TIMINGS[j.memory.retries or 1]
   routes.lets_catch_up = lets_catch_up(j)
   if not leave_first_view(life, j, row) then return false end

@@ -3,7 +3,7 @@
 -- A scene withholds each copy that is sent to its subject, on any link. Announcements and fetches pass, because the
 -- subject's own vote may cross the wire only when a peer asks for it. What the subject relays is no step of its own: a
 -- gossip layer may pass a message on before the replica has checked it.
-local names = probe.use "names"
+local lists, names = require "lists", probe.use "names"
 
 local relays = {}
 
@@ -20,10 +20,7 @@ function relays.is_flooding(c) return c.gossips and not c.tracks_peers end
 
 -- Whether the protocol file says that the message holds no votes: by a row, or by `ignore` of its rules.
 local function is_declared(c, m)
-  local name = m:unread()
-  for _, ignored in ipairs(name and c.rules and c.rules.ignore or {}) do
-    if ignored == name then return true end
-  end
+  if c.rules and lists.has(c.rules.ignore or {}, m:unread()) then return true end
   return m.decoded and m.type ~= "other" and not m:certificates()[1]
 end
 

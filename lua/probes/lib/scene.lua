@@ -273,10 +273,7 @@ end
 ---@param ... integer replicas that it must not be
 ---@return integer?
 function Scene:choose(...)
-  local c, unfit, best = self.c, { [self.leader] = true }, nil
-  for _, node in ipairs { ... } do
-    unfit[node] = true
-  end
+  local c, unfit, best = self.c, lists.set { self.leader, ... }, nil
   if shape.of(c).blocks then unfit[c:leader(self.view + 1)] = true end -- its vote may never cross the wire
   for node = c.n - 1, 0, -1 do
     local is_fit = not unfit[node]
@@ -329,6 +326,16 @@ function Scene:follows_doubt(m, phase)
   end
   if self:is_vote(m, phase) then return false end
   return doubtful:has("view") and (scene.compare(self.c, m, traffic.get_place(doubtful)) or 0) == 0
+end
+
+---Whether the subject has taken its step. A decision sends no message, so it is read from the log.
+---@param step? string a phase, or "decide"
+---@return boolean
+function Scene:shows_step(step)
+  if not self.step and step == "decide" and (self.c:decided(self.subject) or -1) >= self.sequence then
+    self.step = ("replica %d decided sequence %d"):format(self.subject, self.sequence)
+  end
+  return self.step ~= nil
 end
 
 -- Earlier slots go on, and so does what has no bearing on votes. State transfer may bring anything, so it waits.
@@ -528,9 +535,7 @@ end
 ---Ends the isolation, and delivers what has waited in its order. s.watch is still called, until the next scene.
 function Scene:close()
   local c, sent = self.c, 0
-  local waiting = self.on_close and self.on_close() or {}
-  table.move(self.inbox, 1, #self.inbox, #waiting + 1, waiting)
-  table.move(self.later, 1, #self.later, #waiting + 1, waiting)
+  local waiting = lists.join { self.on_close and self.on_close() or {}, self.inbox, self.later }
   self.inbox, self.later = {}, {}
   local function is_barred(m) return self.is_barred and self.is_barred(m) end
   local function watch(m)

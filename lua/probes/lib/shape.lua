@@ -1,5 +1,7 @@
 -- The shape of a protocol: the order of its voting phases, and how its slots follow each other. The rules state it.
 -- Without rules it follows from the kinds of the messages.
+local lists = require "lists"
+
 local shape = {}
 
 ---@class Shape
@@ -18,22 +20,20 @@ local known, kinds
 ---@param kind string
 ---@return boolean
 function shape.has_kind(c, kind)
-  if not kinds then
-    kinds = {}
-    for _, row in ipairs(c.types) do
-      kinds[row.kind] = true
-    end
-  end
+  kinds = kinds or lists.set(lists.map(c.types, "kind"))
   return kinds[kind] == true
 end
 
+---The protocol's entry for a type of message.
+---@param c turncoat.Context
+---@param type string
+---@return table? row
+function shape.find_row(c, type)
+  return lists.find(c.types, function(row) return row.name == type end)
+end
+
 local function derive(c)
-  local phases, is_listed = {}, {}
-  for _, row in ipairs(c.types) do
-    if row.kind == "vote" and not is_listed[row.phase] then
-      phases[#phases + 1], is_listed[row.phase] = row.phase, true
-    end
-  end
+  local phases = lists.distinct(c.types, function(row) return row.kind == "vote" and row.phase or nil end)
   table.sort(phases, function(a, b) return (RANKS[a] or OTHER_RANK) < (RANKS[b] or OTHER_RANK) end)
   local is_chain = #phases == 1 and not c.rounds and c:carries("propose", "certificate")
   return { phases = phases, rounds = c.rounds, blocks = is_chain }

@@ -18,7 +18,7 @@ local takeover = {}
 ---@class probes.TakeoverLie
 ---@field kind string of the traitor's message that it replaces
 ---@field plans fun(c: turncoat.Context): experiment.Plan[] the views that fail before it
----@field make fun(s: Scene, m: turncoat.Message): turncoat.Message?, unknown? the lie and its value; nil if `m` is unfit
+---@field make fun(s: Scene, m: turncoat.Message): turncoat.Message?, unknown? the lie, if any, and its value
 
 ---@param subject Scene|turncoat.Message
 ---@param m turncoat.Message

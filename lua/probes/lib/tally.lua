@@ -2,7 +2,7 @@
 -- is no q.step.
 local lists = require "lists"
 local ballots, premises, scene = probe.use "ballots", probe.use "premises", probe.use "scene"
-local mesh, traffic, trial = probe.use "mesh", probe.use "traffic", probe.use "trial"
+local mesh, shape, traffic, trial = probe.use "mesh", probe.use "shape", probe.use "traffic", probe.use "trial"
 
 local tally = {}
 
@@ -49,12 +49,7 @@ local function watch(c, s, q, b)
       s.step = m:copy()
     end
   end
-  function s.has_stepped()
-    if not s.step and q.step == "decide" and (c:decided(s.subject) or -1) >= s.sequence then
-      s.step = ("replica %d decided sequence %d"):format(s.subject, s.sequence)
-    end
-    return s.step ~= nil
-  end
+  function s.has_stepped() return s:shows_step(q.step) end
 end
 
 -- Whether the proposal counts as the leader's vote, and the line of rules that says so if the description does not.
@@ -72,14 +67,16 @@ local function list_counted(s, q, b)
   return staged or ballots.join(b.implied, { s.subject })
 end
 
+local function completes_quorum(c, s, q, b, node)
+  return c:is_quorum(ballots.join(list_counted(s, q, b), b.passed, { node }), q.phase, s.height)
+end
+
 -- A collector may call the next replica only when it has an answer. So answers pass as they come, until one more would
 -- be a quorum.
 local function is_passed_on(c, s, q, b, m)
   local author = scene.author(m)
   if not b.passed or author == b.traitor or b.votes[author] then return false end
-  if c:is_quorum(ballots.join(ballots.join(list_counted(s, q, b), b.passed), { author }), q.phase, s.height) then
-    return false
-  end
+  if completes_quorum(c, s, q, b, author) then return false end
   b.passed[#b.passed + 1], b.votes[author] = author, m:copy()
   return true
 end
@@ -110,19 +107,15 @@ end
 
 -- Whether the leader's vote came inside its proposal, or before it.
 local function has_early_vote(s, q)
-  for _, part in ipairs(s.proposal.statements) do
-    if s:is_vote(part, q.phase) then return true end
-  end
+  if lists.any(s.proposal.statements, function(part) return s:is_vote(part, q.phase) end) then return true end
   return lists.any(s.early, function(m) return s:is_vote(m, q.phase) and (not s.subject or m.to == s.subject) end)
 end
 
 -- A replica that counts a false vote with an inner signature may build a block that it then refuses itself, and so show
 -- no step.
 local function is_sealed(c, vote)
-  for _, row in ipairs(c.types) do
-    if row.name == vote.type then return row.signatures[1] ~= nil end
-  end
-  return false
+  local row = shape.find_row(c, vote.type)
+  return row ~= nil and row.signatures[1] ~= nil
 end
 
 local function open(c, q, b)
@@ -156,17 +149,9 @@ local function divide(c, s, q, b)
     b.needs_traitor = not is_quorum(ballots.join(counted, others))
     if not b.votes[pivot] or b.needs_traitor and not (has_all and stagings[q.series]) then return false end
     if q.by_heads and not has_all then return false end
-    if q.by_heads then
-      chosen = ballots.fall_short(c, is_quorum, counted, ballots.join(others, { pivot }))
-    else
-      chosen = ballots.fall_short(
-        c,
-        is_quorum,
-        counted,
-        table.move(others, 1, #others - (q.by_leader and 1 or 0), 1, {}),
-        pivot
-      )
-    end
+    local voters = q.by_heads and ballots.join(others, { pivot })
+      or lists.first(others, #others - (q.by_leader and 1 or 0))
+    chosen = ballots.fall_short(c, is_quorum, counted, voters, not q.by_heads and pivot or nil)
     b.vote = b.votes[pivot]
     return chosen ~= nil or has_all
   end
@@ -185,19 +170,14 @@ end
 -- As divide, where the subject has got the answers that came first.
 local function await_last_answer(c, s, q, b)
   b.vote = s:await(function(m) return s:is_vote(m, q.phase) and scene.author(m) == b.traitor end)
-  local function is_short_by_one()
-    return c:is_quorum(ballots.join(ballots.join(list_counted(s, q, b), b.passed), { b.traitor }), q.phase, s.height)
-  end
+  local function is_short_by_one() return completes_quorum(c, s, q, b, b.traitor) end
   b.needs_traitor = true -- the collector may have given up the other calls by the time of the control
   return b.vote and c:await(is_short_by_one, c.view_timeout) and b.passed or nil
 end
 
 -- Completes the ballot, once the subject has the chosen votes.
 local function complete(c, s, q, b, chosen)
-  local has = { [s.subject] = true, [b.traitor] = true, [b.implied[1] or b.traitor] = true }
-  for _, node in ipairs(chosen) do
-    has[node] = true
-  end
+  local has = lists.set(ballots.join(chosen, { s.subject, b.traitor, b.implied[1] }))
   for _, node in ipairs(scene.members(c, s.height)) do
     b.absent = not has[node] and node or b.absent
   end

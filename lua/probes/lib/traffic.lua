@@ -42,10 +42,7 @@ local asked = {} -- by replica: the view of its latest view change
 local habits = {} -- by phase
 local misfit -- the first sign that the description does not fit: as traffic.explain returns it
 
----The replica that a message speaks for.
----@param m Message
----@return integer
-function traffic.author(m) return m:has("signer") and m.signer or m.from end
+traffic.author = require("experiment.messages").get_author
 
 ---Whether the sender only passes the message on for another replica.
 ---@param c table
