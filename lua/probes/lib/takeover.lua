@@ -14,6 +14,8 @@ local takeover = {}
 
 ---@class probes.TakeoverQuestion: Question
 ---@field lie probes.TakeoverLie
+---@field leads? boolean as for entry.open
+---@field is_prepared? boolean likewise
 
 ---@class probes.TakeoverLie
 ---@field kind string of the traitor's message that it replaces
@@ -47,7 +49,7 @@ takeover.report = {
       if renamed[content] then lie = alter(path, { value = renamed[content] }) end
     end
     for path, content in pairs(fields) do
-      local moved = content == s.view and alter(path, { add = 1 })
+      local moved = content == s.view and alter(path, { add = 1 }) or nil
       local report = moved and messages.is_for_same_slot(m, moved) and find_report(second, moved)
       if report and get(report, "view") == s.view + 1 then return moved, second.value end
     end
@@ -72,9 +74,9 @@ takeover.proposal = {
 ---@return string answer
 ---@return table details
 local function play(c, q)
-  local s, traitor = entry.open(c, { leads = true, is_prepared = true })
-  if not s then return "skipped", { text = "no view came whose next leader suits the question" } end
-  local state = states.make(c, s, { plans = q.lie.plans(c) })
+  local s, traitor = entry.open(c, q)
+  if not s or not traitor then return "skipped", { text = "no view came whose next leader suits the question" } end
+  local state = states.make(c, s --[[@as experiment.Slot]], { plans = q.lie.plans(c) })
   local last, views = c.rules.phases[#c.rules.phases], #state.plans
   local leader, voters, value, why = c:leader(s.view + views, s.sequence), {}, nil, nil
   local is_holding = q.lie.kind == "view_change" -- the next leader gets the lie first, so that its quorum has it
@@ -121,6 +123,7 @@ end
 ---@return string answer
 ---@return table|string|nil details
 function takeover.ask(c, q)
+  q.leads, q.is_prepared = true, true
   experiment.begin(c, q)
   local answer, details = play(c, q)
   details.alone = true
