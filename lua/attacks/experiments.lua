@@ -48,7 +48,9 @@ end
 ---@param cell experiment.Rows
 ---@return boolean
 local function is_selected(a, cell)
-  if a.state ~= "" and not is_named(a.state, { state = cell.state }) or is_named(a.without, cell) then return false end
+  if is_named(a.without, cell) then return false end
+  if cell.is_pressing then return true end -- it follows a finding of the selected ones
+  if a.state ~= "" and not is_named(a.state, { state = cell.state }) then return false end
   return a.only == "" or not (cell.lie or cell.incident) or is_named(a.only, cell)
 end
 

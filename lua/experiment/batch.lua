@@ -37,6 +37,7 @@ local shape, states, steps = require "probes.lib.shape", require "experiment.sta
 ---@field private leaders turncoat.Node[] of the slots that did not suit them
 ---@field private stage? experiment.Stage
 ---@field private latest? experiment.Cell the last one that has begun
+---@field private lie? experiment.Lie that of the last cell with one
 ---@field private survey? experiment.Survey with a stage that has no disturbance
 ---@field private traitor_crashes integer
 ---@field private refused table<string, integer> by state: how often it was staged, from a refused proposal on
@@ -70,7 +71,8 @@ local FILLER = cells.make_survey(assert(states.find "lost"))
 ---@param cell experiment.Cell
 ---@return boolean?
 local function needs_second_vote(cell)
-  return cell.state.needs_traitor or cell.lie and cell.lie.source == "own" and cell.step.kind == "vote"
+  if cell.state.needs_traitor or cell.is_pressing then return true end
+  return cell.lie and cell.lie.source == "own" and cell.step.kind == "vote"
 end
 
 ---@package
@@ -190,6 +192,9 @@ function Batch:begin_state(cell, slot)
   if cell.fails_as_leader and traitor and slot.leader ~= traitor then return nil end
   local reports = step ~= nil and step.kind == "view_change"
   local tells = cell.lie ~= nil and cell.lie.source == "own" and (reports or cell.step.name == steps.EACH)
+  if cell.is_pressing then
+    reports, tells = true, false -- neither the traitor nor the next leader holds the prepared value
+  end
   local stars = role == "lagging" or tells and cell.state.name == "prepared" and shape.has_kind(c, "view_change")
   local is_for_leader = reports or c:random(cell.name) < 0.5
   local cast = { is_for_leader = is_for_leader, traitor = traitor, stars = stars, is_mirrored = cell.is_mirrored }
@@ -217,6 +222,7 @@ function Batch:begin_stage(slot, proposal)
       self.stage.votes_once = self.options.votes_once
       self.survey = not cell.step and { began = c.now, steps = {}, refusals = Refusals.new(state) } or nil
       self.latest = cell ~= FILLER and cell or self.latest
+      self.lie = cell.lie or self.lie
       self.tries:mark(c, cell.name)
       return
     end
@@ -475,6 +481,9 @@ function Batch:report()
   for state, count in pairs(coverage.states) do
     coverage.states[state] = count.listed > 0 and count or nil
   end
+  local presses = self.lie and cells.list_presses(self.lie) or {}
+  presses = lists.filter(presses, function(cell) return self:is_possible(cell) and self.options.selects(cell) end)
+  self.tries.presses = presses[1] and lists.map(presses, "name")
   self.c:report("experiments", coverage, "")
   return left[1] and lists.map(left, function(cell) return cells.make_offer(self.c, cell, 0) end)
 end

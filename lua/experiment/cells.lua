@@ -19,6 +19,7 @@ local cells = {}
 ---@field incident? experiment.Incident
 ---@field lie? experiment.Lie
 ---@field moment? experiment.Moment with each lie of a cell
+---@field is_pressing? boolean its moment presses a finding, so it goes on after a violation
 
 ---@class experiment.Cell: experiment.Rows
 ---@field name string
@@ -98,10 +99,12 @@ end
 ---@return experiment.Cell
 local function make_lie(state, step, lie, moment, detail)
   local disturbance = lie.name .. (detail and " " .. detail.name or "")
-  local is_own = moment.replaces or lie.moment and step.name ~= steps.EACH
+  local is_own = moment.replaces or moment.presses or lie.moment and step.name ~= steps.EACH
   local cell = make_cell(state, step, disturbance .. SEPARATOR .. moment.name, is_own and "own" or lie.source)
   local is_first = moment == moments[1]
   cell.lie, cell.moment, cell.detail = lie, moment, detail and detail.name
+  cell.is_pressing = moment.presses ~= nil
+  if moment.name == "split" then step.roles, cell.cast = { "leader" }, cell.cast .. " as the leader" end
   if step.name == steps.EACH then
     local is_left_out = state.is_slow and lie ~= lies[1]
     cell.pairs = is_left_out and {} or { pair(state.name, lie.name), pair(lie.name, moment.name) }
@@ -129,6 +132,7 @@ end
 ---@param moment experiment.Moment
 ---@return boolean
 local function can_combine(step, lie, moment)
+  if moment.presses then return false end
   if moment.replaces and lie.source == "others" or moment.distance and lie.name == "replay" then return false end
   if lie.moment and lie.moment ~= moment.name or moment.prepare and lie.list_details then return false end
   if step.name == steps.EACH then return not lie.list_details and not lie.needs_quorum end
@@ -167,6 +171,18 @@ function cells.list(state, seen, details)
     local is_moment = messages.IS_STATEMENT[step.kind] or step.kind == "sync" and state.name ~= "steady"
     for _, incident in ipairs(is_moment and not steps.is_lost(step) and incidents or {}) do
       list[#list + 1] = make_incident(state, step, incident)
+    end
+  end
+  return list
+end
+
+---@param lie experiment.Lie
+---@return experiment.Cell[] cells that tell it where a replica which accepts it forks or halts the cluster
+function cells.list_presses(lie)
+  local list = {}
+  for _, moment in ipairs(lie.list_details and {} or moments) do
+    for _, name in ipairs(moment.presses or {}) do
+      list[#list + 1] = make_lie(assert(states.find(name)), steps.make_each(), lie, moment)
     end
   end
   return list

@@ -131,7 +131,7 @@ local function repeat_own_entry(menu, list)
   ---@type turncoat.Message?
   local m = menu.genuine
   for at = 1, list.size do
-    local how = { like = menu.genuine, path = ("%s[%d]"):format(list.path, list.chosen) }
+    local how = { like = menu.genuine, path = ("%s[%d]"):format(list.path, list.chosen), by = menu.roles.sender }
     if m and at ~= list.chosen then m = try(m.alter, m, ("%s[%d]"):format(list.path, at), how) end
   end
   return m
@@ -143,9 +143,9 @@ end
 ---@param inner string the path of a field inside an element
 ---@return turncoat.Message? m in which that field is as in the genuine elements; nil if they all have the same
 local function restore_field(menu, list, copies, inner)
-  local m = copies
+  local m, how = copies, { like = menu.genuine, by = menu.roles.sender }
   for at = 1, list.size do
-    m = at ~= list.chosen and try(m.alter, m, ("%s[%d].%s"):format(list.path, at, inner), { like = menu.genuine }) or m
+    m = at ~= list.chosen and try(m.alter, m, ("%s[%d].%s"):format(list.path, at, inner), how) or m
   end
   return m ~= copies and m or nil
 end
@@ -171,7 +171,9 @@ end
 ---@return turncoat.Message[]
 local function make_own_quorums(stage, m)
   local lies = {}
-  if not stage.history:has_signed_quorum(m) or stage.lie_count >= 3 * QUORUMS_MAX then return lies end
+  if m.kind == "vote" then variants.study(stage.c, m) end -- to find its own vote in a list
+  local has_enough = stage.lie_count >= 3 * QUORUMS_MAX and not stage.cell.is_pressing
+  if has_enough or not stage.history:has_signed_quorum(m) then return lies end
   local menu, room = list_variants(stage, m), count_affordable(m)
   for name, list in pairs(menu.fields) do
     local is_quorum = list.type == "list" and list.has_fields and list.size > 1 and list.size <= stage.c.n

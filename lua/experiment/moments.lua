@@ -1,5 +1,5 @@
 -- The table of moments: when the receiver of a genuine message gets the lies that are made from it.
-local brink, messages = require "experiment.brink", require "experiment.messages"
+local brink, messages, Split = require "experiment.brink", require "experiment.messages", require "experiment.split"
 
 -- Half of the timers that a script may have. A new view can bring more votes at once, and the rest get no lie.
 local TIMERS_MAX = 512
@@ -13,6 +13,8 @@ local TIMERS_MAX = 512
 ---@field replaces? boolean the genuine message does not arrive, so it must be the traitor's
 ---@field distance? integer the lies are moved by so many views, sequence numbers and epochs, each by itself
 ---@field restarts? boolean
+---@field presses? string[] the states in which it presses a finding to its harm. A walk has it only after that finding
+---@field begin? fun(stage: experiment.Stage): experiment.Split? is called when the stage begins
 
 ---@param stage experiment.Stage
 ---@param m turncoat.Message
@@ -79,6 +81,18 @@ local function send_before_restart(stage, m, lies)
   return send_before(stage, m, lies)
 end
 
+---A delay of the correct replicas would excuse a halt. So the traitor overtakes them with lies of their own messages.
+---@param stage experiment.Stage
+---@param m turncoat.Message
+---@return boolean
+local function overtake_view_change(stage, m)
+  if m.occurrence > 0 then return false end -- a halt lasts long, and lies of its repeated messages would add nothing
+  if m.kind == "view_change" and m.from ~= stage.traitor then
+    stage:send(stage:copy_statement(m), m.to == stage.traitor and m.from or m.to)
+  end
+  return m.from == stage.traitor
+end
+
 ---@type experiment.Moment[]
 local moments = {
   { name = "before", text = "just before the genuine message", deliver = send_before },
@@ -94,6 +108,21 @@ local moments = {
   { name = "late", text = "for the previous view, sequence number and epoch", deliver = send_ahead, distance = -1 },
   { name = "restart", text = "after its receiver has restarted", deliver = send_after_restart, restarts = true },
   { name = "restart-next", text = "just before its receiver restarts", deliver = send_before_restart, restarts = true },
+  {
+    name = "split",
+    text = "while the traitor leads, and gives the replicas two values",
+    presses = { "steady", "lone-decision", "prepared" },
+    begin = Split.new,
+    deliver = send_after,
+  },
+  {
+    name = "silence",
+    text = "while the traitor sends nothing else, until the next decision",
+    presses = { "lost" },
+    begin = function(stage) stage:silence_traitor(0) end,
+    prepare = overtake_view_change,
+    deliver = send_ahead,
+  },
 }
 
 return moments

@@ -85,17 +85,16 @@ local function alter_fields(m, choose)
   return lie ~= m and lie or nil
 end
 
----@param stage experiment.Stage
----@param m turncoat.Message
----@return turncoat.Message? lie for another value, in whose proofs each statement names that value, too
-local function invent_proofs(stage, m)
-  local rival = m.kind == "propose" and sign(stage.history:change_value(m), assert(stage.traitor))
-  if not rival then return nil end
+---@param m turncoat.Message of the traitor
+---@param genuine turncoat.Message a proposal
+---@param rival turncoat.Message the same with another value
+---@return turncoat.Message? lie that names the rival wherever `m` names the genuine value, also in its proofs
+function product.rename_value(m, genuine, rival)
   local renamed, after = {}, names.read_fields(rival)
-  for path, value in pairs(names.read_fields(m)) do
+  for path, value in pairs(names.read_fields(genuine)) do
     if after[path] ~= value and not names.is_signature(path) then renamed[value] = after[path] end
   end
-  return alter_fields(rival, function(part) return renamed[part.bytes] and { value = renamed[part.bytes] } end)
+  return alter_fields(m, function(part) return renamed[part.bytes] and { value = renamed[part.bytes] } end)
 end
 
 ---@param part experiment.Part
@@ -122,7 +121,8 @@ end
 ---@return turncoat.Message[] signed
 local function list_false_proofs(stage, m)
   if not (m.statements[2] or m:certificates()[1]) or count_changes(m) == 0 then return {} end
-  local lies = { invent_proofs(stage, m) }
+  local rival = m.kind == "propose" and sign(stage.history:change_value(m), assert(stage.traitor))
+  local lies = { rival and product.rename_value(rival, m, rival) or nil }
   lies[#lies + 1] = alter_fields(m, garble_member)
   for which, found in ipairs(lists.first(m:certificates(), count_changes(m))) do
     lies[#lies + 1] = try(m.with_signers, m, list_too_few(stage.c, found), which)

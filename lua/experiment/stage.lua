@@ -6,7 +6,7 @@
 --
 -- The state's messages are lost until `recovering`. The disturbance begins with its step, in any phase. Lies go on
 -- until `over`, so a halt that needs them lasts long enough to be judged.
-local lists = require "lists"
+local lists, names = require "lists", require "probes.lib.names"
 local messages, states = require "experiment.messages", require "experiment.states"
 local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 
@@ -43,6 +43,7 @@ local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 ---@field is_too_early? boolean the restarted replica may have slept through the lies
 ---@field private sleeper? { node: turncoat.Node, told_at: number } it was restarted, and has not answered the lies
 ---@field private rival? turncoat.Message the traitor's proposal in place of the slot's
+---@field private split? experiment.Split
 ---@field private rules experiment.Rule[]
 ---@field private busy_until number when the last timer of the disturbance expires
 ---@field private silent_from? number from then on the traitor sends no step, until the next decision
@@ -91,6 +92,7 @@ function Stage.new(cell, state, history, traitor)
   self.variant_counts, self.timer_count, self.brinks = {}, 0, {}
   self.first_front, self.crashes = states.find_front(c), count_crashes(c, traitor)
   self.front = self.first_front
+  self.split = cell.moment and cell.moment.begin and cell.moment.begin(self)
   return self
 end
 
@@ -118,7 +120,7 @@ function Stage:count_decisions() return states.find_front(self.c) - self.first_f
 
 ---Ends the present call of the script, which may do only so much.
 function Stage:pause()
-  self.c:prolong(1, true)
+  self.c:prolong(1, not self.cell.is_pressing)
   self.c:await(PAUSE)
 end
 
@@ -238,25 +240,37 @@ function Stage:list_sources(m)
   return sources
 end
 
----@private
+---@param m turncoat.Message of a correct replica
+---@return turncoat.Message[] lies of the same statement under the traitor's name
+---@return turncoat.Message? own that statement
+function Stage:copy_statement(m)
+  local own = messages.try(names.rename, m, messages.get_author(m), self.traitor, self.traitor)
+  return own and self:make_lies(own, true) or {}, own
+end
+
+---@param m turncoat.Message of the cell's step
+---@param is_own boolean it is the traitor's
+---@return turncoat.Message[] lies none if the cell's lie is not made of such a message
+function Stage:make_lies(m, is_own)
+  local lie = assert(self.cell.lie)
+  if lie.source == (is_own and "others" or "own") then return {} end
+  if lie.kinds and not lie.kinds[m.kind] or m.size > Stage.SOURCE_BYTES_MAX then return {} end
+  if self.votes_once and m.kind == "vote" and lie.source == "own" then return {} end
+  local lies = lists.join(lists.map(self:list_sources(m), function(source) return lie.make(self, source) end))
+  self.source_count, self.lie_count = self.source_count + 1, self.lie_count + #lies
+  return lies
+end
+
+---@package
 ---@param m turncoat.Message of the cell's step
 ---@return turncoat.Verdict?
 function Stage:tell_lies(m)
-  local cell, is_own = self.cell, m.from == self.traitor
+  local moment = assert(self.cell.moment)
   if m.kind == "propose" and self:is_silent(m.from) then return nil end -- another valid proposal would help, too
-  if m.to == self.traitor or cell.lie.source == (is_own and "others" or "own") then return nil end
-  if cell.lie.kinds and not cell.lie.kinds[m.kind] or m.size > Stage.SOURCE_BYTES_MAX then return nil end
-  if not is_own and cell.moment.replaces or self.c:is_answer(m) and not cell.moment.replaces then return nil end
-  if self.votes_once and m.kind == "vote" and cell.lie.source == "own" then return nil end
-  local lies = {}
-  self.source_count = self.source_count + 1
-  for _, source in ipairs(self:list_sources(m)) do
-    local made = cell.lie.make(self, source)
-    table.move(made, 1, #made, #lies + 1, lies)
-  end
-  if not lies[1] then return nil end
-  self.lie_count = self.lie_count + #lies
-  return cell.moment.deliver(self, m, lies)
+  if m.to == self.traitor or m.from ~= self.traitor and moment.replaces then return nil end
+  if self.c:is_answer(m) and not moment.replaces then return nil end
+  local lies = self:make_lies(m, m.from == self.traitor)
+  return lies[1] and moment.deliver(self, m, lies)
 end
 
 ---@private
@@ -342,9 +356,10 @@ function Stage:route(m, step)
   if self.phase == "staging" and state:is_reached_by(m) then self:enter "reached" end
   local is_lost = self.phase ~= "recovering" and (state:loses(m) or self:would_spoil_lie(m))
   local is_step = step and cell.step and (cell.step.name == step or cell.step.name == steps.EACH and m.kind ~= "other")
-  local is_due = is_step and (not is_lost or cell.moment and cell.moment.distance == 1)
+  if cell.is_pressing then is_step = m.decoded and messages.is_help(m) end -- in whatever view
+  local is_due = is_step and (not is_lost or cell.is_pressing or cell.moment and cell.moment.distance == 1)
   if is_due and cell.moment and cell.moment.prepare then is_due = cell.moment.prepare(self, m) end
-  local verdict = is_due and cell.lie and self:tell_lies(m) or nil
+  local verdict = is_due and cell.lie and (self.split or self):tell_lies(m) or nil
   if self.phase == "staging" and not is_step and not is_lost then self:taint_vote(m) end
   if is_due and cell.incident and self.source_count == 0 and (m.from == self.traitor) == (cell.source == "own") then
     self.source_count = 1
@@ -367,7 +382,7 @@ function Stage:has_crash() return count_crashes(self.c, self.traitor) > self.cra
 function Stage:await(condition, seconds)
   local c, deadline = self.c, self.c.now + seconds
   while not condition() and not self:has_crash() and c.now < deadline do
-    c:prolong(2 * c.view_timeout, true)
+    c:prolong(2 * c.view_timeout, not self.cell.is_pressing)
     c:await(condition, math.min(c.view_timeout, deadline - c.now + PAUSE))
   end
   return condition() and true or false

@@ -37,6 +37,7 @@ local REST_MAX = 6 * LISTED_MAX -- one call of a script may report eight tables
 ---@field has_crash? boolean a replica has failed, so the tries since then do not count
 ---@field start_seconds? number what a fresh cluster costs, for an attack with a survey
 ---@field weight? integer if set, a batch of at least this weight may show the premise for this one
+---@field presses? string[] points that get a run each if this batch has broken a rule, to reach a fork or a halt
 ---@field private is_batch boolean offers are wanted
 ---@field private is_named table<string, true>
 ---@field private outcomes table<string, experiment.Outcome> by name
@@ -179,7 +180,7 @@ function Tries:report(c, rest)
     if self.is_aimed and not self:is_tried(name) then premise_doubt(c, 'the point "%s" never came', name) end
     if not rest and not self.outcomes[name] then self:settle(name, "missed") end
   end
-  local batch = { outcomes = {}, start_seconds = self.start_seconds, weight = self.weight }
+  local batch = { outcomes = {}, start_seconds = self.start_seconds, weight = self.weight, presses = self.presses }
   for name, outcome in pairs(self.outcomes) do
     table.insert(batch.outcomes, { name = name, outcome = outcome })
   end

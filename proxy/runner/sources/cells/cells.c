@@ -27,6 +27,11 @@ static json_t *list_outcomes(const struct walk *walk)
     return outcomes;
 }
 
+static bool is_new(const json_t *finding)
+{
+    return tc_json_is(finding, "state", "new") && !tc_known_has(tc_json_string(finding, "id"));
+}
+
 /* ---- the runs ---- */
 
 static void take_run(struct tc_campaign *campaign, const struct tc_batch_end *end);
@@ -81,7 +86,7 @@ static void take_run(struct tc_campaign *campaign, const struct tc_batch_end *en
     json_object_update_new(outcome, tc_outcome_take(end, tc_json_seed(campaign->spec)));
     json_object_update(outcome, end->tests);
     TC_JSON_EACH (finding, tc_json_true(campaign->spec, "is_inside") ? NULL : json_object_get(outcome, "findings"))
-        if (tc_json_is(finding, "state", "new") && !tc_known_has(tc_json_string(finding, "id")))
+        if (is_new(finding))
             tc_campaign_show_found(campaign, tc_json_string(finding, "headline"));
     const json_t *report = json_object_get(outcome, "walk");
     if (track == walk->plan.track_count || !report)
@@ -122,19 +127,31 @@ static bool narrow_findings(struct tc_campaign *campaign, json_t *outcome)
     return true;
 }
 
-/* Looks for the other forms of a new finding at once, so that one --accept covers them. */
-static bool try_variants(struct tc_campaign *campaign, const json_t *outcome)
+/* Adds a run with this argument, unless the walk has had it. Returns whether it did. */
+static bool add_variant(struct tc_campaign *campaign, const char *key, const json_t *points)
 {
     const struct walk *walk = campaign->state;
-    const size_t before = json_object_size(walk->varied);
-    TC_JSON_EACH (variant, json_object_get(outcome, "variants")) {
-        json_auto_t *argument = json_sprintf("point=%s", json_string_value(variant));
-        if (!argument || tc_json_has(walk->varied, json_string_value(argument)))
-            continue;
-        tc_json_set(walk->varied, json_string_value(argument), json_true());
-        add_run(campaign, walk->plan.track_count, json_string_value(argument), true);
-    }
-    return json_object_size(walk->varied) > before;
+    json_auto_t *argument = json_sprintf("%s=%s", key, json_string_value(points));
+    if (!argument || tc_json_has(walk->varied, json_string_value(argument)))
+        return false;
+    tc_json_set(walk->varied, json_string_value(argument), json_true());
+    add_run(campaign, walk->plan.track_count, json_string_value(argument), true);
+    return true;
+}
+
+/* Looks for the other forms of a new finding at once, so that one --accept covers them. If it is only a broken rule,
+ * these include the fork or halt that the attack can press it to. */
+static bool try_variants(struct tc_campaign *campaign, const json_t *outcome)
+{
+    const json_t *batch = json_object_get(json_object_get(outcome, "walk"), "batch");
+    bool has_added = false, has_broken_rule = false;
+    TC_JSON_EACH (variant, json_object_get(outcome, "variants"))
+        has_added |= add_variant(campaign, "point", variant);
+    TC_JSON_EACH (finding, json_object_get(outcome, "findings"))
+        has_broken_rule |= is_new(finding) && tc_json_is(finding, "harm", "safety");
+    TC_JSON_EACH (press, has_broken_rule ? json_object_get(batch, "presses") : NULL)
+        has_added |= add_variant(campaign, "cells", press);
+    return has_added;
 }
 
 /* It waits for all tracks, so that the first run of the plan with a finding is narrowed, whichever has ended first.
