@@ -108,7 +108,7 @@ function brink.hold_for_lies(stage, m)
   local c, step = stage.c, messages.IS_STATEMENT[m.kind] and name_step(m)
   if not step then return false end
   if not stage.brinks[step] and stage.phase ~= "recovering" and #lists.keys(stage.brinks) < BRINKS_MAX then
-    stage.brinks[step], stage.is_judged_twice = true, true
+    stage.brinks[step] = true
     stage:delay(make_test(stage, m), 2 * c.latency + LIES_SHARE * c.view_timeout)
   end
   return stage.brinks[step] == true
@@ -141,7 +141,7 @@ function brink.hold_until_timers(stage, first)
     local release = stage:hold(function(m) return m.to == node and is_last_input(m) end)
     stage:after(WAIT_SHARES[at] * c.view_timeout, function() brink.release_at_timer(c, stage, node, release, ends) end)
   end
-  stage.is_judged_twice = true
+  stage.has_reached_brink = false
 end
 
 ---Leaves one replica at the brink. It is a backup if possible, so that the others take the step without it. They may
@@ -154,7 +154,7 @@ function brink.starve_replica(stage, first, seconds)
   local receivers, is_last_input = list_receivers(stage, first), make_test(stage, first)
   local victim = lists.find(receivers, function(node) return node ~= leader end) or receivers[1]
   stage:cut(function(m) return m.to == victim and is_last_input(m) end, seconds)
-  stage.is_judged_twice = true
+  stage.has_reached_brink = false
 end
 
 return brink

@@ -37,8 +37,7 @@ local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 ---@field has_rare_changes? boolean its lies also use the rare rows of changes.lua
 ---@field votes_once? boolean no lie is a vote with the traitor's signature
 ---@field brinks table<string, boolean> the steps that were held one input short
----@field has_reached_brink? boolean an input was kept from a replica that lacked only this one
----@field is_judged_twice? boolean the correct replicas must first vote while the traitor helps, and then do without it
+---@field has_reached_brink? boolean an input was kept from a replica that lacked only this one. nil: none was to be
 ---@field has_restarted? boolean for the moments with a restart
 ---@field is_too_early? boolean the restarted replica may have slept through the lies
 ---@field private sleeper? { node: turncoat.Node, told_at: number } it was restarted, and has not answered the lies
@@ -49,6 +48,7 @@ local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 ---@field private silent_from? number from then on the traitor sends no step, until the next decision
 ---@field private is_last_word? fun(m: turncoat.Message): any the traitor's messages that still pass
 ---@field private front number Stage:find_settled when the state was reached, or the disturbance last acted
+---@field private needs_traitor? boolean a replica may never get again what it has lost with a connection
 ---@field private restarted_at? number when a replica was last restarted
 ---@field private first_front number the highest decision when the stage began
 ---@field private crashes integer of the correct replicas, until then
@@ -184,6 +184,7 @@ end
 ---The same after connections were reset, unless a replica may never get again what it has missed there.
 ---@param seconds number
 function Stage:press_after_reset(seconds)
+  self.needs_traitor = not self.c.catches_up
   if self.c.catches_up then self:silence_traitor(seconds) end
 end
 
@@ -194,7 +195,7 @@ function Stage:yield() return delay(self.c.view_timeout / 200, "the traitor's me
 function Stage:restart(node)
   self.c:kill(node)
   self.c:restart(node)
-  self.restarted_at = self.c.now
+  self.restarted_at, self.needs_traitor = self.c.now, not self.c.catches_up
 end
 
 ---@param lies turncoat.Message[]
@@ -435,32 +436,53 @@ function Stage:await_decision(front)
   return self:await(function() return states.find_front(c) > front end, HALT_BOUNDS * patience)
 end
 
----The traitor's silence forces a view change, which may heal a replica that only fetches decisions. So each correct
----replica first gets the time to vote that the oracle replica-progress allows it. That oracle judges the outcome.
+---Gives each correct replica the time to vote that the oracle replica-progress allows it. That oracle judges.
 ---@private
-function Stage:await_votes()
-  local c, count = self.c, traffic.count
+---@param count integer of traffic.lua. The vote must be for a later proposal
+function Stage:await_votes(count)
+  local c = self.c
+  self.silent_from = nil
   local function owes_vote(node) return c:power(node) > 0 and traffic.owes_vote(c, node, count) end
   local function have_voted() return not lists.any(c:others(self.traitor or {}), owes_vote) end
   self:await(have_voted, VOTE_BOUNDS * (c.start_time + c.recovery_bound + 4 * c.pace))
 end
 
----A lie may spoil what the next slot builds on. If the traitor has withheld the truth, it does not help with that slot.
+---@private
+---@return boolean has_decided
+function Stage:decide_without_traitor()
+  if self.needs_traitor then return true end
+  self:silence_traitor(0)
+  local has_decided = self:await_decision(self:find_settled())
+  self.silent_from = nil
+  return has_decided
+end
+
+---Each correct replica must vote while the traitor helps, and the cluster must decide without the traitor. The votes
+---come first, because the silence forces a view change, which may heal a replica that only fetches decisions. But the
+---traitor does not help at once if it is silent already, or has withheld a truth that the next slot builds on.
+---@private
+---@param count integer as for Stage:await_votes
+---@return boolean has_decided
+function Stage:judge_twice(count)
+  local cell = self.cell
+  local has_withheld = self.lie_count > 0 and cell.moment.replaces and not cell.detail
+  local is_silent_first = has_withheld or self.silent_from ~= nil
+  if has_withheld and not self:decide_without_traitor() then return false end
+  self:await_votes(count)
+  return is_silent_first or self:decide_without_traitor()
+end
+
 ---@private
 ---@return boolean has_recovered
 function Stage:recover()
-  local c, cell = self.c, self.cell
+  local c = self.c
   repeat
     local busy_until = self.busy_until
     self:await(function() return c.now >= busy_until end, busy_until - c.now)
+    local count = traffic.count
     if not self:await_decision(self.state.lagging and self:find_settled() or self.front) then return false end
-    if self.busy_until == busy_until then self.silent_from = nil end
-    if self.is_judged_twice then self:await_votes() end
-    if self.lie_count > 0 or self.is_judged_twice then
-      if self.is_judged_twice or cell.moment.replaces and not cell.detail then self:silence_traitor(0) end
-      if not self:await_decision(self:find_settled()) then return false end
-      self.silent_from = nil
-    end
+    local has_incident_ended = self.cell.incident and self.source_count > 0 and self.busy_until == busy_until
+    if (self.lie_count > 0 or has_incident_ended) and not self:judge_twice(count) then return false end
     local front = states.find_front(c)
     local function is_whole() return self:have_decided(front, self.restarted_at) end
     if not self:await(is_whole, c.start_time + c.recovery_bound + 4 * c.pace) then return false end
@@ -481,7 +503,7 @@ function Stage:play()
   c:release()
   if not has_recovered or self:has_crash() then return "stuck" end
   if not is_reached or step and self.source_count == 0 then return "missed" end
-  if self.cell.incident and self.is_judged_twice and not self.has_reached_brink then return "missed" end
+  if self.cell.incident and self.has_reached_brink == false then return "missed" end
   return self.cell.lie and self.lie_count == 0 and "void" or "done"
 end
 
