@@ -241,7 +241,11 @@ function Batch:route(m)
     return drop "the traitor's process must not receive its own lie"
   end
   local may_be_lie = is_relayed and m.kind == "propose" and messages.get_author(m) == self.traitor
-  local slot = m.decoded and not may_be_lie and states.open_slot(c, m) -- a lie's slot may be far ahead
+  local slot, any
+  if m.decoded and not may_be_lie then -- a lie's slot may be far ahead
+    slot, any = states.open_slot(c, m)
+  end
+  if c.pace == 0 then slot = any end -- the attack has begun with the cluster, so it has missed no copy
   if slot then self.history:begin_slot(m) end
   if slot and self.offered then self:begin_stage(slot, m) end
   if m.decoded and not is_relayed then self.history:note(m) end
@@ -357,8 +361,9 @@ function Batch:list_cells(stage, survey)
       self.details[lie.name] = lie.list_details(stage, survey.proposal)
     end
   end
-  local list = lists.filter(cells.list(stage.cell.state, survey.steps, self.details), self.options.selects)
-  list = lists.filter(list, function(cell) return self:is_possible(cell) end)
+  local first = self.options.only_offers and cells.list_first(stage.cell.state) or {}
+  local list = lists.join { cells.list(stage.cell.state, survey.steps, self.details), first }
+  list = lists.filter(list, function(cell) return self.options.selects(cell) and self:is_possible(cell) end)
   self:add(list, seconds, not self.options.only_offers)
 end
 

@@ -27,6 +27,7 @@ local cells = {}
 ---@field detail? string the one change that the lie makes
 ---@field source? "own"|"others"|"any" whose message the disturbance begins with: the traitor's, or a correct replica's
 ---@field fails_as_leader? boolean the traitor leads the view that fails, so that no late proposal can save it
+---@field is_first? boolean it gets a cluster of its own, whose attack begins before the first proposal
 ---@field is_mirrored? boolean as in a cast; its state has been staged the other way
 ---@field cast string the same for cells that need the same roles, so that a slot suits all of them or none
 ---@field pairs string[] the pairs of rows that it covers
@@ -34,11 +35,20 @@ local cells = {}
 ---@field given? string the text by which an argument has named it
 
 local SEPARATOR = ": "
+local FIRST = "first slot, " -- begins the name of an offer for the first slot of a cluster
 
 ---@param first string
 ---@param second string
 ---@return string
 local function pair(first, second) return first .. " × " .. second end
+
+---@generic T: { name: string }
+---@param rows T[]
+---@param name string?
+---@return T?
+local function find_row(rows, name)
+  return lists.find(rows, function(row) return row.name == name end)
+end
 
 ---@param state experiment.StateRow
 ---@return experiment.Cell
@@ -176,6 +186,16 @@ function cells.list(state, seen, details)
   return list
 end
 
+---The first slot has no decision to build on or to report, so programs have special cases for it.
+---@param state experiment.StateRow
+---@return experiment.Cell[] cells that hold the steps of that slot at the brink
+function cells.list_first(state)
+  if state.name ~= "steady" and state.name ~= "lost" then return {} end
+  local cell = make_lie(state, steps.make_each(), assert(find_row(lies, "product")), assert(find_row(moments, "brink")))
+  cell.is_first, cell.pairs = true, { pair(state.name, "the first slot") }
+  return { cell }
+end
+
 ---@param lie experiment.Lie
 ---@return experiment.Cell[] cells that tell it where a replica which accepts it forks or halts the cluster
 function cells.list_presses(lie)
@@ -186,14 +206,6 @@ function cells.list_presses(lie)
     end
   end
   return list
-end
-
----@generic T: { name: string }
----@param rows T[]
----@param name string?
----@return T?
-local function find_row(rows, name)
-  return lists.find(rows, function(row) return row.name == name end)
 end
 
 ---@param c turncoat.Context
@@ -224,7 +236,7 @@ end
 ---@return experiment.Cell? cell nil if the name has another form, or a table lacks the row
 function cells.parse(c, text)
   local name, role = text:match "^(.*: [%a-]+) as (%a+)$"
-  local cell = parse_name(c, name or text)
+  local cell = parse_name(c, ((name or text):gsub("^" .. FIRST, "")))
   if not cell then return nil end
   if role and cell.step then cell.step.roles = { role } end
   cell.given, cell.pairs = text, {}
@@ -263,7 +275,8 @@ function cells.make_offer(c, cell, seconds)
   local role = cell.step and cell.step.roles[1]
   local is_guessed = not role or role == steps.guess(c, cell.step.name).roles[1]
   return {
-    name = cell.given or cell.name .. (is_guessed and "" or " as " .. role),
+    name = cell.given or (cell.is_first and FIRST or "") .. cell.name .. (is_guessed and "" or " as " .. role),
+    is_first = cell.is_first,
     is_survey = not cell.step or nil,
     is_spread = cell.incident and cell.incident.family == "a stop" or nil,
     pairs = cell.pairs,

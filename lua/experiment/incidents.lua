@@ -3,7 +3,7 @@
 --
 -- Three of four replicas can decide while the fourth is stuck, which then fetches the decision. That hides most bugs of
 -- liveness. So the traitor falls silent after each incident, and the cluster needs every correct replica.
-local brink, messages = require "experiment.brink", require "experiment.messages"
+local brink, lists, messages = require "experiment.brink", require "lists", require "experiment.messages"
 
 local CUT = 1.5 -- view timers
 local REVERSED_MAX = 8 -- steps that arrive in reverse order
@@ -136,15 +136,20 @@ local function restart_sender(stage, first)
   stage:press_after_reset(0)
 end
 
----The receiver has a part of a quorum in its log, and may get the same part again.
+---The receiver has in its log all that a quorum needs but one message, and may get the same part again.
 ---@param stage experiment.Stage
 ---@param first turncoat.Message
 local function restart_receiver(stage, first)
   local c, sender = stage.c, first.from
   local receiver = first.to ~= stage.traitor and first.to or c:others(sender, first.to)[1]
-  local delay = c.latency + c.view_timeout / 8
+  local delay, counted = c.latency + c.view_timeout / 8, { receiver, sender }
+  for _, node in ipairs(c:others(counted)) do
+    if not c:is_quorum { node, table.unpack(counted) } then table.insert(counted, node) end
+  end
+  local is_heard = lists.set(counted)
+  is_heard[receiver] = nil
   stage:after(delay, function() stage:restart(receiver) end)
-  local function is_withheld(m) return m.from ~= sender and messages.is_help(m) end
+  local function is_withheld(m) return not is_heard[m.from] and messages.is_help(m) end
   stage:cut(is_withheld, delay + c.start_time + CUT * c.view_timeout)
   stage:press_after_reset(0)
 end
@@ -203,7 +208,7 @@ local incidents = {
   {
     name = "restart-receiver",
     family = "a restart",
-    text = "a replica restarts when it has one message of the step",
+    text = "a replica restarts when it is one message short of the step",
     begin = restart_receiver,
     restarts = true,
   },

@@ -22,6 +22,7 @@ local REST_MAX = 6 * LISTED_MAX -- one call of a script may report eight tables
 ---@field name string
 ---@field is_due? boolean
 ---@field is_survey? boolean
+---@field is_first? boolean
 ---@field is_spread? boolean
 ---@field pairs? string[]
 ---@field seconds? number

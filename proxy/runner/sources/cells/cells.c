@@ -45,10 +45,13 @@ static void add_run(struct tc_campaign *campaign, size_t track, const char *argu
     json_t *outcomes = json_array_get(walk->tracks, track);
     const size_t place = json_array_size(outcomes);
     const bool is_variant = track == walk->plan.track_count;
+    const json_t *next = is_variant ? NULL : json_array_get(walk->plan.tracks[track].queue, 0);
+    json_t *tests = json_pack("{s:s}", "argument", argument);
+    tc_json_share(tests, next, "is_first");
     (void)snprintf(name, sizeof name, "batch %zu.%zu", track, place + 1);
     json_array_append_new(outcomes, json_pack("{s:o}", "track", tc_json_count(track)));
     tc_campaign_add(campaign, &(struct tc_test_batch){.name = is_variant ? argument : name,
-                                                      .tests = json_pack("{s:s}", "argument", argument),
+                                                      .tests = tests,
                                                       .work = tc_cells_make_run,
                                                       .take = take_run,
                                                       .owner = json_array_get(outcomes, place),

@@ -93,20 +93,23 @@ static void cover_pairs(json_t *queue, const json_t *candidates, json_t *pairs)
     }
 }
 
-/* Each cell comes behind the earlier ones that would spoil a cluster alike. The spread ones come at equal distances. */
+/* Each cell comes behind the earlier ones that would spoil a cluster alike. The spread ones come at equal distances,
+ * and those for a first slot at the end. */
 static json_t *order_cells(const json_t *chosen)
 {
-    json_auto_t *groups = json_object(), *spread = json_array();
+    json_auto_t *groups = json_object(), *spread = json_array(), *first = json_array();
     json_t *ordered = json_array();
     TC_JSON_EACH (cell, chosen) {
         const bool is_spread = tc_json_true(cell, "is_spread");
-        json_array_append(is_spread ? spread : tc_outcome_open(groups, get_like(cell, "stuck"), json_array), cell);
+        json_t *group = is_spread ? spread : tc_outcome_open(groups, get_like(cell, "stuck"), json_array);
+        json_array_append(tc_json_true(cell, "is_first") ? first : group, cell);
     }
     TC_JSON_KEYS (like, groups)
         json_array_extend(ordered, json_object_get(groups, like));
     const size_t grouped = json_array_size(ordered), count = json_array_size(spread);
     for (size_t i = 0; i < count; i++)
         json_array_insert(ordered, grouped * (i + 1) / count + i, json_array_get(spread, i));
+    json_array_extend(ordered, first);
     return ordered;
 }
 
@@ -147,7 +150,8 @@ bool tc_cells_cut(struct tc_cells_plan *plan)
     size_t bytes = 0;
     TC_JSON_EACH (cell, chosen) {
         const size_t own_bytes = strlen(get_name(cell)) + strlen(JOINT);
-        if (!track || seconds > seconds_max || bytes + own_bytes > TC_CELLS_TEXT_MAX) {
+        const bool is_full = seconds > seconds_max || bytes + own_bytes > TC_CELLS_TEXT_MAX;
+        if (!track || is_full || tc_json_true(cell, "is_first")) {
             track = add_track(plan);
             seconds = 0;
             bytes = 0;

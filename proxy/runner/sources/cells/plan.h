@@ -5,6 +5,7 @@
  *   name        what the argument `cells` takes
  *   is_survey   it offers further cells, so it is made before the plan
  *   is_due      it is tried in any case. Other cells are tried only to cover pairs
+ *   is_first    it needs the first slot of a cluster, so it gets a run of its own without the phase before the attack
  *   is_spread   it shows what earlier cells have left behind in a cluster, so each batch gets some of its like
  *   pairs       texts, each of which some tried cell should have
  *   seconds     the modelled time that it takes

@@ -10,6 +10,8 @@ json_t *tc_cells_list_words(const json_t *spec, const json_t *tests)
 {
     json_t *words = json_deep_copy(json_object_get(spec, "words"));
     tc_argv_add(words, "--arg", tc_json_string(tests, "argument"));
+    if (tc_json_true(tests, "is_first"))
+        tc_argv_add(words, "--before", "0s");
     return words;
 }
 
