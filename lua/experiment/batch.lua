@@ -398,7 +398,7 @@ function Batch:must_repeat(stage, outcome)
   end
   if outcome ~= "done" then return false end
   if stage.is_too_early or self.survey and not self:judge_refusal(cell, self.survey) then return true end
-  if not cell.state.is_alone or cell.is_mirrored then return false end
+  if not (cell.state.is_alone or stage.collector) or cell.is_mirrored then return false end
   cell.is_mirrored, self.refused[cell.name] = true, nil
   return true
 end

@@ -27,13 +27,24 @@ local function list_implied(c, m)
   return is_first_vote and c.rules and c.rules.proposal_votes and { c:leader(get(m, "view"), get(m, "sequence")) } or {}
 end
 
+---@param c turncoat.Context
+---@param m turncoat.Message
+---@return boolean is_collected it is a vote that goes to one replica only
+local function is_collected(c, m)
+  local habit = m.kind == "vote" and not c.gossips and traffic.habit(traffic.phase(c, m))
+  return habit and not habit.is_broadcast or false
+end
+
 ---A replica that counts a lie in place of the traitor's vote shows that only without the genuine one. A replica that
 ---counts it beside that vote shows it only with both. So the subject gets the first of these tests, and the others get
----the second.
+---the second. A collector is alone, so it gets the second test in another stage.
 ---@param stage experiment.Stage
 ---@param node turncoat.Node
 ---@return boolean is_replaced the traitor's genuine message is kept from the replica
-function brink.is_replaced(stage, node) return stage.cell.lie ~= nil and node == stage.subject end
+function brink.is_replaced(stage, node)
+  if node == stage.collector then return not stage.cell.is_mirrored end
+  return stage.cell.lie ~= nil and node == stage.subject
+end
 
 ---Makes a test for the messages that would take a correct replica past the step. It counts the others as delivered.
 ---@param c turncoat.Context
@@ -95,8 +106,7 @@ end
 ---@return turncoat.Node[] replicas the correct ones from the subject on, or only the collector of these votes
 local function list_receivers(stage, first)
   local c = stage.c
-  local habit = first.kind == "vote" and not c.gossips and traffic.habit(traffic.phase(c, first))
-  if habit and not habit.is_broadcast then return { first.to } end
+  if is_collected(c, first) then return { first.to } end
   return lists.rank(c:others(stage.traitor or {}), function(node) return -((node - stage.subject) % c.n) end)
 end
 
@@ -109,6 +119,7 @@ function brink.hold_for_lies(stage, m)
   if not step then return false end
   if not stage.brinks[step] and stage.phase ~= "recovering" and #lists.keys(stage.brinks) < BRINKS_MAX then
     stage.brinks[step] = true
+    if is_collected(c, m) and m.to ~= stage.traitor then stage.collector = m.to end
     stage:delay(make_test(stage, m), 2 * c.latency + LIES_SHARE * c.view_timeout)
   end
   return stage.brinks[step] == true

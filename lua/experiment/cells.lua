@@ -28,7 +28,7 @@ local cells = {}
 ---@field source? "own"|"others"|"any" whose message the disturbance begins with: the traitor's, or a correct replica's
 ---@field fails_as_leader? boolean the traitor leads the view that fails, so that no late proposal can save it
 ---@field is_first? boolean it gets a cluster of its own, whose attack begins before the first proposal
----@field is_mirrored? boolean as in a cast; its state has been staged the other way
+---@field is_mirrored? boolean it is staged again: as in a cast, or with the other test for a collector
 ---@field cast string the same for cells that need the same roles, so that a slot suits all of them or none
 ---@field pairs string[] the pairs of rows that it covers
 ---@field misses integer how often its step did not come

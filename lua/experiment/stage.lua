@@ -37,6 +37,7 @@ local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 ---@field has_rare_changes? boolean its lies also use the rare rows of changes.lua
 ---@field votes_once? boolean no lie is a vote with the traitor's signature
 ---@field brinks table<string, boolean> the steps that were held one input short
+---@field collector? turncoat.Node the latest correct one that was held at the brink for lies
 ---@field has_reached_brink? boolean an input was kept from a replica that lacked only this one. nil: none was to be
 ---@field has_restarted? boolean for the moments with a restart
 ---@field is_too_early? boolean the restarted replica may have slept through the lies
