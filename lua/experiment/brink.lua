@@ -32,7 +32,7 @@ end
 ---@return boolean is_collected it is a vote that goes to one replica only
 local function is_collected(c, m)
   local habit = m.kind == "vote" and not c.gossips and traffic.habit(traffic.phase(c, m))
-  return habit and not habit.is_broadcast or false
+  return habit and habit.order[1] ~= nil and not habit.is_broadcast or false -- one earlier slot must have shown that
 end
 
 ---A replica that counts a lie in place of the traitor's vote shows that only without the genuine one. A replica that

@@ -2,7 +2,8 @@
 -- of a step.
 --
 -- Three of four replicas can decide while the fourth is stuck, which then fetches the decision. That hides most bugs of
--- liveness. So the traitor falls silent after each incident, and the cluster needs every correct replica.
+-- liveness. So the traitor falls silent after each incident, and the cluster needs every correct replica. A row that
+-- does not silence it at once leaves that to Stage:judge_twice.
 local brink, lists, messages = require "experiment.brink", require "lists", require "experiment.messages"
 
 local CUT = 1.5 -- view timers

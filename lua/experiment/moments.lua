@@ -90,7 +90,7 @@ local function overtake_view_change(stage, m)
   if m.kind == "view_change" and m.from ~= stage.traitor then
     stage:send(stage:copy_statement(m), m.to == stage.traitor and m.from or m.to)
   end
-  return m.from == stage.traitor
+  return true
 end
 
 ---@type experiment.Moment[]

@@ -63,8 +63,8 @@ end
 
 ---The traitor's process knows only the genuine value, so the traitor repeats a replica's vote under its own name.
 ---@private
----@param m turncoat.Message a correct replica's vote for the traitor
-function Split:second_vote(m)
+---@param m turncoat.Message a correct replica's vote, on its way to the traitor
+function Split:copy_vote(m)
   if m.from ~= self.apart and not (self.rival and get(m, "value") == self.rival.value) then return end
   local lies, own = self.stage:copy_statement(m)
   self.stage:send(lists.join { { own }, self:select_lies(lies, m.from) }, m.from)
@@ -96,7 +96,7 @@ function Split:tell_lies(m)
     if self.rival then stage.source_count, stage.lie_count = stage.source_count + 1, stage.lie_count + 1 end
   end
   local is_own_vote = m.kind == "vote" and get_author(m) == m.from and (slots or 0) == 0
-  if m.to == stage.traitor then return is_own_vote and self:second_vote(m) or nil end
+  if m.to == stage.traitor then return is_own_vote and self:copy_vote(m) or nil end
   local has_rival = self.rival and self:gets_rival(m.to)
   if m.from == stage.traitor then return has_rival and m.kind ~= "view_change" and self:replace_value(m) or nil end
   if not has_rival and m.to ~= self.apart then return nil end

@@ -430,11 +430,13 @@ end
 
 ---@private
 ---@param front number a decision
----@return boolean has_decided the cluster has made a later one before the oracles could call that a halt
+---@return boolean has_decided a correct replica has made a later one before the oracles could call that a halt
 function Stage:await_decision(front)
   local c = self.c
   local patience = c.start_time + c.recovery_bound + 4 * c.pace
-  return self:await(function() return states.find_front(c) > front end, HALT_BOUNDS * patience)
+  local correct = c:others(self.traitor or {}) -- the process of a silent traitor counts its own vote, and needs one less
+  local function has_decided(node) return (c:decided(node) or -1) > front end
+  return self:await(function() return lists.any(correct, has_decided) end, HALT_BOUNDS * patience)
 end
 
 ---Gives each correct replica the time to vote that the oracle replica-progress allows it. That oracle judges.
@@ -469,7 +471,7 @@ function Stage:judge_twice(count)
   local has_withheld = self.lie_count > 0 and cell.moment.replaces and not cell.detail
   local is_silent_first = has_withheld or self.silent_from ~= nil
   if has_withheld and not self:decide_without_traitor() then return false end
-  self:await_votes(count)
+  self:await_votes(is_silent_first and count - 1 or count) -- a vote for the decision without the traitor counts
   return is_silent_first or self:decide_without_traitor()
 end
 

@@ -1,5 +1,6 @@
 /* The source `cells` makes the walk of an attack: it finds the cells, has plan.h cut them into batches, and gives each
- * batch a fresh cluster. It then narrows each new finding once.
+ * batch a fresh cluster. It then narrows each new finding once. A batch that has broken a rule may name *presses*,
+ * points that could turn this into a fork or a halt. Each gets one run.
  *
  * Its spec is that of outcome.h with these members:
  *
