@@ -114,7 +114,9 @@ local function make_lie(state, step, lie, moment, detail)
   local is_first = moment == moments[1]
   cell.lie, cell.moment, cell.detail = lie, moment, detail and detail.name
   cell.is_pressing = moment.presses ~= nil
-  if moment.name == "split" then step.roles, cell.cast = { "leader" }, cell.cast .. " as the leader" end
+  if moment.name == "split" then
+    step.roles, cell.cast = { "leader" }, cell.cast .. " as the leader"
+  end
   if step.name == steps.EACH then
     local is_left_out = state.is_slow and lie ~= lies[1]
     cell.pairs = is_left_out and {} or { pair(state.name, lie.name), pair(lie.name, moment.name) }

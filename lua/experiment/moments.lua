@@ -21,14 +21,15 @@ local TIMERS_MAX = 512
 ---@param lies turncoat.Message[]
 local function send_ahead(stage, m, lies) stage:send(lies, m.to) end
 
----A correct replica's message has another connection than the lie, so it is a little late.
+---A correct replica's message has another connection than the lie, so it is a little late. That ends with the traitor's
+---silence, because a delay would excuse a halt.
 ---@param stage experiment.Stage
 ---@param m turncoat.Message
 ---@param lies turncoat.Message[]
 ---@return turncoat.Verdict?
 local function send_before(stage, m, lies)
   stage:send(lies, m.to)
-  return m.from ~= stage.traitor and stage:yield() or nil
+  return m.from ~= stage.traitor and not stage:is_silent(stage.traitor) and stage:yield() or nil
 end
 
 ---@param stage experiment.Stage

@@ -93,7 +93,9 @@ function Split:tell_lies(m)
   if stage.c.now >= self.ends or self:is_held(m) and m.to ~= stage.traitor then return nil end
   if not self.genuine and m.kind == "propose" and m.from == stage.traitor and views == #state.plans then
     self.genuine, self.rival = m:copy(), sign(messages.perturb(m), stage.traitor)
-    if self.rival then stage.source_count, stage.lie_count = stage.source_count + 1, stage.lie_count + 1 end
+    if self.rival then
+      stage.source_count, stage.lie_count = stage.source_count + 1, stage.lie_count + 1
+    end
   end
   local is_own_vote = m.kind == "vote" and get_author(m) == m.from and (slots or 0) == 0
   if m.to == stage.traitor then return is_own_vote and self:copy_vote(m) or nil end

@@ -333,8 +333,7 @@ function Stage:must_yield(m)
     and cell.moment.name ~= "after"
 end
 
----@private
----@param node turncoat.Node
+---@param node turncoat.Node?
 ---@return boolean
 function Stage:is_silent(node) return node == self.traitor and self.c.now >= (self.silent_from or math.huge) end
 
@@ -434,7 +433,7 @@ end
 function Stage:await_decision(front)
   local c = self.c
   local patience = c.start_time + c.recovery_bound + 4 * c.pace
-  local correct = c:others(self.traitor or {}) -- the process of a silent traitor counts its own vote, and needs one less
+  local correct = c:others(self.traitor or {}) -- a silent traitor's process counts its own vote, and may decide
   local function has_decided(node) return (c:decided(node) or -1) > front end
   return self:await(function() return lists.any(correct, has_decided) end, HALT_BOUNDS * patience)
 end
