@@ -80,8 +80,10 @@ static const struct {
 
 struct request {
     uint64_t holders[WORDS]; /* while it is not decided: replicas that received it, and were not faulty since */
+    uint64_t servers[WORDS]; /* replicas that have executed it, or replied to it */
     uint64_t served_ns;      /* when it was last the value of a decision or a reply */
     bool is_seen, is_decided;
+    bool is_confirmed; /* one of its servers was correct at the time */
 };
 
 /* The time in which a sender has sent nothing but one request. */
@@ -181,6 +183,23 @@ static struct request *put_request(struct tc_work *w, uint64_t key, bool *is_fre
     return request;
 }
 
+static void set_decided(struct tc_work *w, struct request *request, bool is_decided)
+{
+    w->held -= is_held(request);
+    w->matched -= request->is_seen && request->is_decided;
+    request->is_decided = is_decided;
+    w->matched += request->is_seen && request->is_decided;
+    w->held += is_held(request);
+}
+
+static bool has_correct_server(const struct request *request, const struct tc_nodeset *faulty)
+{
+    uint64_t correct = 0;
+    for (size_t i = 0; i < WORDS; i++)
+        correct |= request->servers[i] & ~faulty->words[i];
+    return correct != 0;
+}
+
 static void record_faults(struct tc_work *w, const struct tc_nodeset *faulty)
 {
     struct request *request;
@@ -194,6 +213,8 @@ static void record_faults(struct tc_work *w, const struct tc_nodeset *faulty)
         for (size_t i = 0; i < WORDS; i++)
             request->holders[i] &= ~faulty->words[i];
         w->held += is_held(request);
+        if (has_correct_server(request, faulty))
+            set_decided(w, request, true);
     }
 }
 
@@ -228,6 +249,9 @@ static void record_request(struct tc_work *w, const struct tc_observation *obser
         tc_nodeset_add(&w->holders, m->to);
     if (m->from < TC_CLIENT_FIRST || !is_correct)
         return;
+    /* A faulty replica may have executed it alone. If its client is not satisfied, the others still owe a decision. */
+    if (!request->is_confirmed && !has_correct_server(request, &w->env->faults->liveness))
+        set_decided(w, request, false);
     record_repetition(&w->repetitions[m->conn % SENDERS_MAX], key, observation->time_ns);
     record_repetition(&w->repetitions[SENDERS_MAX], key, observation->time_ns);
     if (w->env->faults->active || tc_nodeset_has(&w->faulty, m->from) ||
@@ -235,15 +259,16 @@ static void record_request(struct tc_work *w, const struct tc_observation *obser
         w->disturbed_ns = observation->time_ns;
 }
 
-static void record_served(struct tc_work *w, const struct tc_value *value, uint64_t now_ns)
+static void record_served(struct tc_work *w, uint16_t server, const struct tc_value *value, uint64_t now_ns)
 {
     bool is_fresh;
     if (value->state != TC_VALUE_BYTES)
         return;
     struct request *request = put_request(w, tc_work_value_key(value->bytes), &is_fresh);
-    w->held -= is_held(request);
-    w->matched += request->is_seen && !request->is_decided;
-    request->is_decided = true;
+    set_decided(w, request, true);
+    if (server < TC_REPLICAS_MAX)
+        request->servers[server / 64] |= UINT64_C(1) << server % 64;
+    request->is_confirmed |= !tc_nodeset_has(&w->env->faults->liveness, server);
     request->served_ns = now_ns;
 }
 
@@ -261,7 +286,7 @@ static void record_values(struct tc_work *w, const struct tc_observation *observ
     if (m->statements[0].kind == TC_KIND_REQUEST)
         record_request(w, observation);
     else if (m->statements[0].kind == TC_KIND_REPLY && observation->message.sent)
-        record_served(w, &m->statements[0].value, observation->time_ns);
+        record_served(w, m->from, &m->statements[0].value, observation->time_ns);
 }
 
 /* A transaction is sent, or a replica proposes or votes after the last decision. After a cut of its links a replica
@@ -297,7 +322,7 @@ static void record_message(struct tc_work *w, const struct tc_observation *obser
 static void record_execution(struct tc_work *w, const struct tc_observation *observation)
 {
     if (w->requests && w->env->protocol->may_hide_requests)
-        record_served(w, &observation->executed.value, observation->time_ns);
+        record_served(w, observation->node, &observation->executed.value, observation->time_ns);
     if (!tc_oracle_judges(w->env, observation->node) || observation->executed.origin != TC_EXEC_EXECUTED)
         return;
     w->has_begun = true;

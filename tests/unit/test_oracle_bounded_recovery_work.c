@@ -113,6 +113,32 @@ static void a_client_that_repeats_a_decided_request_leaves_progress_open(void **
     }
 }
 
+static void a_request_that_only_a_faulty_replica_has_executed_still_waits(void **state)
+{
+    enum { REPEATED, SATISFIED, CONFIRMED };
+    for (int how = REPEATED; how <= CONFIRMED; how++) {
+        struct chain c;
+        chain_init(&c);
+        begin_with_load(&c, RUNS);
+        for (char value = 'b'; value < 'f'; value++) { /* so that requests are known to be the values of decisions */
+            send_request(&c, 1, value);
+            c.height++;
+            for (uint16_t node = 0; node < 4; node++)
+                bench_execute(&c.b, node, 0, c.height, value);
+        }
+        bench_cut_off(&c.b, 0, true);
+        send_request(&c, 1, 'z');
+        for (uint16_t node = 0; node < (how == CONFIRMED ? 4 : 1); node++)
+            bench_execute(&c.b, node, 0, c.height + 1, 'z');
+        for (uint32_t step = 0; step < LONG_STEPS; step++) {
+            if (how != SATISFIED)
+                send_request(&c, 1, 'z');
+            bench_wait(&c.b, STEP);
+        }
+        assert_int_equal(bench_verdict(&c.b, "bounded-recovery") == TC_VIOLATED, how == REPEATED);
+    }
+}
+
 static void a_load_with_one_contact_is_work_if_that_sufficed(void **state)
 {
     enum { SUFFICED, NEVER_SUFFICED, VIEW_CHANGED, IS_SILENT };
@@ -128,6 +154,21 @@ static void a_load_with_one_contact_is_work_if_that_sufficed(void **state)
             bench_message(&c.b, TC_CLIENT_FIRST, 0, &(struct toy){.type = TOY_STEP, .signer = TC_CLIENT_FIRST}, 1);
         bench_wait(&c.b, LONG_STEPS * STEP);
         assert_int_equal(bench_verdict(&c.b, "bounded-recovery") == TC_VIOLATED, how == SUFFICED);
+    }
+}
+
+static void a_verdict_that_lacks_a_decision_waits_for_the_next_request(void **state)
+{
+    for (int has_decided = 0; has_decided < 2; has_decided++) {
+        struct chain c;
+        chain_init(&c);
+        begin_with_load(&c, RUNS);
+        send_request(&c, 0, 'a');
+        chain_attack(&c, true);
+        chain_steps(&c, has_decided ? 25 : 0, ALL, ALL);
+        chain_attack(&c, false);
+        assert_int_equal(chain_needs_time(&c, TC_RUN_AFTER, 0), !has_decided);
+        bench_close(&c.b);
     }
 }
 
@@ -340,7 +381,9 @@ int main(void)
         cmocka_unit_test(requests_are_work_even_if_nothing_was_ever_decided),
         cmocka_unit_test(requests_that_are_decided_or_lost_or_fill_no_batch_are_no_work),
         cmocka_unit_test(a_client_that_repeats_a_decided_request_leaves_progress_open),
+        cmocka_unit_test(a_request_that_only_a_faulty_replica_has_executed_still_waits),
         cmocka_unit_test(a_load_with_one_contact_is_work_if_that_sufficed),
+        cmocka_unit_test(a_verdict_that_lacks_a_decision_waits_for_the_next_request),
         cmocka_unit_test(a_load_that_ended_before_the_attack_shows_no_progress),
         cmocka_unit_test(a_load_that_ended_before_the_last_fault_shows_no_recovery),
         cmocka_unit_test(a_faulty_leader_stays_faulty_until_it_is_replaced_or_the_bound_is_over),
