@@ -261,15 +261,25 @@ static void add_seed(json_t *out, uint64_t seed, bool is_other, int64_t rank)
                                     (json_int_t)rank));
 }
 
-/* The first seed of every case comes before any second one. On a running cluster, the cases that get a validator
- * punished follow the harmless ones. A probe is the last of all there, because its last questions may spoil it. */
+/* A hunt's budget runs while its batches wait. So a hunt follows the cases above it, and those below follow it. */
+static int64_t find_tier(const struct tc_gate_files *g, const struct tc_suite_case *c)
+{
+    int64_t tier = c->is_hunt;
+    for (const struct tc_suite_case *above = g->cases; above < c; above++)
+        tier += 2 * above->is_hunt;
+    return tier;
+}
+
+/* Within a tier, the first seed of every case comes before any second one. On a running cluster, the cases that get a
+ * validator punished follow the harmless ones. A probe is the last of all there, because its last questions may spoil
+ * it. */
 static void add_seeds(const struct tc_gate_files *g, const struct tc_suite_case *c, json_t *out)
 {
     const struct tc_suite_entry *e = c->entry;
-    const int64_t turn = c->is_probe ? 2 : tc_json_true(out, "is_punishable");
+    const int64_t turn = c->is_probe ? 2 : tc_json_true(out, "is_punishable"), tier = find_tier(g, c);
     for (uint32_t i = 0; i < e->seed_count; i++)
         add_seed(out, e->seeds_listed ? e->seeds[i] : g->seed + i, false,
-                 g->intercepts ? turn << 58 | (int64_t)(c - g->cases) << 44 | (int64_t)i << 34 : i);
+                 g->intercepts ? turn << 58 | (int64_t)(c - g->cases) << 44 | (int64_t)i << 34 : tier << 44 | i);
 }
 
 static json_t *add_case(struct tc_gate_files *g, const struct tc_suite_case *c)
