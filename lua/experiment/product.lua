@@ -90,10 +90,7 @@ end
 ---@param rival turncoat.Message the same with another value
 ---@return turncoat.Message? lie that names the rival wherever `m` names the genuine value, also in its proofs
 function product.rename_value(m, genuine, rival)
-  local renamed, after = {}, names.read_fields(rival)
-  for path, value in pairs(names.read_fields(genuine)) do
-    if after[path] ~= value and not names.is_signature(path) then renamed[value] = after[path] end
-  end
+  local renamed = names.map_contents(genuine, rival)
   return alter_fields(m, function(part) return renamed[part.bytes] and { value = renamed[part.bytes] } end)
 end
 

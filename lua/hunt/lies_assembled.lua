@@ -75,11 +75,7 @@ end
 ---@param other turncoat.Message another one
 ---@return turncoat.Message m with the fields of the other proposal
 local function claim_value(m, genuine, other)
-  local renamed, after = {}, names.read_fields(other)
-  for path, value in pairs(names.read_fields(genuine)) do
-    local is_telling = type(value) == "string" or value > 0xffff -- a small number may be anything
-    if is_telling and after[path] ~= value and not names.is_signature(path) then renamed[value] = after[path] end
-  end
+  local renamed = names.map_contents(genuine, other)
   for path, value in pairs(names.read_fields(m)) do
     m = renamed[value] and try(m, "alter", path, { value = renamed[value] }) or m
   end

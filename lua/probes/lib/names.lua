@@ -64,6 +64,20 @@ end
 
 names.read_fields = read_fields
 
+---What becomes of the contents that tell one proposal from another, such as its digest and parts of its block. Small
+---numbers are left out, because other fields have them by chance.
+---@param genuine Message
+---@param other Message
+---@return table<string|number, string|number> contents of `other`, by those of `genuine`
+function names.map_contents(genuine, other)
+  local renamed, after = {}, read_fields(other)
+  for path, value in pairs(read_fields(genuine)) do
+    local is_telling = type(value) ~= "number" or value > 0xffff
+    if is_telling and after[path] ~= value and not names.is_signature(path) then renamed[value] = after[path] end
+  end
+  return renamed
+end
+
 ---A text that differs for messages with different fields or sizes.
 ---@param m Message
 ---@return string

@@ -41,10 +41,7 @@ takeover.report = {
       room = room - 1
       return room >= 0 and messages.try(lie.alter, lie, path, how) or lie
     end
-    local renamed, after, fields = {}, names.read_fields(second), names.read_fields(m)
-    for path, content in pairs(names.read_fields(s.proposal)) do
-      if type(content) == "string" and after[path] ~= content then renamed[content] = after[path] end
-    end
+    local renamed, fields = names.map_contents(s.proposal, second), names.read_fields(m)
     for path, content in pairs(fields) do
       if renamed[content] then lie = alter(path, { value = renamed[content] }) end
     end
