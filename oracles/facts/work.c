@@ -235,6 +235,7 @@ static void record_request(struct tc_work *w, const struct tc_observation *obser
     struct request *request = put_request(w, key, &is_fresh);
     const bool may_be_old =
         m->from < TC_CLIENT_FIRST && w->decisions > 0 && observation->time_ns < w->last_ns + RELAYED_NS;
+    const bool is_repeated = request->holders[m->to / 64] >> m->to % 64 & 1;
     w->seen += !request->is_seen;
     w->matched += !request->is_seen && request->is_decided;
     request->is_seen = true;
@@ -250,7 +251,7 @@ static void record_request(struct tc_work *w, const struct tc_observation *obser
     if (m->from < TC_CLIENT_FIRST || !is_correct)
         return;
     /* A faulty replica may have executed it alone. If its client is not satisfied, the others still owe a decision. */
-    if (!request->is_confirmed && !has_correct_server(request, &w->env->faults->liveness))
+    if (is_repeated && !request->is_confirmed && !has_correct_server(request, &w->env->faults->liveness))
         set_decided(w, request, false);
     record_repetition(&w->repetitions[m->conn % SENDERS_MAX], key, observation->time_ns);
     record_repetition(&w->repetitions[SENDERS_MAX], key, observation->time_ns);

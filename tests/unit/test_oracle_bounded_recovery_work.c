@@ -115,7 +115,7 @@ static void a_client_that_repeats_a_decided_request_leaves_progress_open(void **
 
 static void a_request_that_only_a_faulty_replica_has_executed_still_waits(void **state)
 {
-    enum { REPEATED, SATISFIED, CONFIRMED };
+    enum { REPEATED, SATISFIED, LATE_COPY, CONFIRMED };
     for (int how = REPEATED; how <= CONFIRMED; how++) {
         struct chain c;
         chain_init(&c);
@@ -131,8 +131,10 @@ static void a_request_that_only_a_faulty_replica_has_executed_still_waits(void *
         for (uint16_t node = 0; node < (how == CONFIRMED ? 4 : 1); node++)
             bench_execute(&c.b, node, 0, c.height + 1, 'z');
         for (uint32_t step = 0; step < LONG_STEPS; step++) {
-            if (how != SATISFIED)
+            if (how == REPEATED || how == CONFIRMED)
                 send_request(&c, 1, 'z');
+            if (how == LATE_COPY && step == 0)
+                send_request(&c, 2, 'z');
             bench_wait(&c.b, STEP);
         }
         assert_int_equal(bench_verdict(&c.b, "bounded-recovery") == TC_VIOLATED, how == REPEATED);
