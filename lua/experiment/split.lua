@@ -20,6 +20,7 @@ local Split = {}
 Split.__index = Split
 
 local VIEW_TIMERS = 2 -- for which the sides stay apart, for each view of the state
+local LATE_SHARE = 0.25 -- of the view timer, for the genuine votes to the replica that has the rival
 
 ---@private
 ---@param node turncoat.Node
@@ -61,12 +62,25 @@ function Split:select_lies(lies, to)
   return lists.filter(lies, function(lie) return get(lie, "value") == value end)
 end
 
+---@param stage experiment.Stage
+---@param vote? turncoat.Message of the traitor
+---@param to turncoat.Node
+---@return turncoat.Message[] lies the same under the names of the other replicas, with a signature that does not verify
+local function list_false_names(stage, vote, to)
+  if not vote or not stage.history:is_signed(vote) then return {} end
+  return lists.map(stage.c:others(stage.traitor, to), function(node)
+    local lie = messages.try(vote.with, vote, { signer = node })
+    return lie and not lie:verify() and lie or nil
+  end)
+end
+
 ---The traitor's process knows only the genuine value, so the traitor repeats a replica's vote under its own name.
 ---@private
 ---@param m turncoat.Message a correct replica's vote, on its way to the traitor
 function Split:copy_vote(m)
   if m.from ~= self.apart and not (self.rival and get(m, "value") == self.rival.value) then return end
   local lies, own = self.stage:copy_statement(m)
+  lies = lists.join { lies, list_false_names(self.stage, own, m.from) }
   self.stage:send(lists.join { { own }, self:select_lies(lies, m.from) }, m.from)
 end
 
@@ -102,7 +116,9 @@ function Split:tell_lies(m)
   local has_rival = self.rival and self:gets_rival(m.to)
   if m.from == stage.traitor then return has_rival and m.kind ~= "view_change" and self:replace_value(m) or nil end
   if not has_rival and m.to ~= self.apart then return nil end
-  return stage.cell.moment.deliver(stage, m, self:select_lies(stage:make_lies(m, false), m.to))
+  local verdict = stage.cell.moment.deliver(stage, m, self:select_lies(stage:make_lies(m, false), m.to))
+  if not (has_rival and m.to == self.apart) then return verdict end
+  return delay(LATE_SHARE * stage.c.view_timeout, "a false vote under this name is to come first")
 end
 
 return Split
