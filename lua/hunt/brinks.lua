@@ -55,7 +55,7 @@ local function add_lie(d, step, to, lasts)
   if step.kind == "vote" then
     f.phase, f.value = step.phase, d.c.rules and d.c.rules.rounds and r:pick { "nil", "other" } or "other"
     add_at(d, "double_vote", step, f)
-  elseif step.kind == "propose" then
+  elseif step.kind == "propose" and d.c.catches_up then -- else a replica that gets the other value stays behind
     f.to = r:subset(to)
     add_at(d, "equivocate", step, f)
   elseif step.kind == "view_change" then
@@ -85,6 +85,7 @@ end
 
 ---@type BrinkMove
 function moves.restart(d, step)
+  if not d.c.catches_up then return end -- it would never get what it has missed
   local node = d.r:chance(0.4) and d.c.replicas or draw_receivers(d)
   local wait = d.cast.time(d.r, { 0.05, 0.3 })
   add_at(d, "brink", step, { lasts = 2 * wait })

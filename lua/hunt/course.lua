@@ -136,8 +136,9 @@ local function prolong(c, run)
     if at and type(at) ~= "string" then
       needed = math.max(needed, type(at) == "table" and (at.decisions or 0) + (at.nth or 0) + 1 or at)
     end
-    if run.matchers[at] and run.is_written and not at.nth then -- each replica must have had its turn to lead
-      needed = math.max(needed, (at.decisions or 0) + run.n + RECOVERED)
+    local awaits_turn = run.matchers[at] and (not at.nth or at.by or at.from or at.to)
+    if awaits_turn and run.is_written then -- each replica must have had its turn to lead
+      needed = math.max(needed, (at.decisions or 0) + (at.nth or 1) * run.n + RECOVERED)
     end
   end
   if run.decisions < needed then ends = math.max(ends, c.now + math.max(c.view_timeout, 4 * c.pace)) end

@@ -107,6 +107,7 @@ local function find_filter_mistake(filter, known, n)
   for _, key in ipairs { "count", "slots", "seed", "decisions", "truth", "nth" } do
     if filter[key] ~= nil and math.type(filter[key]) ~= "integer" then return key .. ": expected a whole number" end
   end
+  if filter.nth and filter.nth < 1 then return "nth: expected 1 or more" end
 end
 
 ---@param event any a value of `at` or `ends`

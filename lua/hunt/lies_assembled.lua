@@ -29,8 +29,10 @@ local assemble = { lies = true, lasting = true, is_planned = true }
 ---@return boolean? can
 ---@return string? why not
 function assemble.can(c)
-  if lists.any(traitor.rows(c, { vote = true }), "signed") then return true end
-  return nil, "its votes have no signatures"
+  local function carries_votes(row) return c:carries(row.kind, "vote") and not row.aggregate end
+  if not lists.any(traitor.rows(c, { vote = true }), "signed") then return nil, "its votes have no signatures" end
+  if not lists.any(c.types, carries_votes) then return nil, "no message is described that carries single votes" end
+  return true
 end
 
 ---@param groups HeardVotes[]

@@ -143,11 +143,10 @@ end
 ---@param run PartRun
 ---@param event ScheduleChoice
 ---@return ScheduleMatcher
-function matching.compile_event(c, run, event)
+local function compile_messages(c, run, event)
   local pattern = make_pattern(event, event[1])
   pattern.from = c.replicas
   local has_name = compile(c, pattern)
-  if event.nth then has_name = count_steps(has_name, event.nth) end
   if not (event.by or event.from or event.to) then return has_name end
   return function(m)
     if not has_name(m) or event.from and run.is_flooding and m.decoded and m.origin == "relayed" then return false end
@@ -157,6 +156,15 @@ function matching.compile_event(c, run, event)
     end
     return compile(c, link)(m)
   end
+end
+
+---@param c turncoat.Context
+---@param run PartRun
+---@param event ScheduleChoice
+---@return ScheduleMatcher
+function matching.compile_event(c, run, event)
+  local fits = compile_messages(c, run, event)
+  return event.nth and count_steps(fits, event.nth) or fits
 end
 
 return matching
