@@ -74,9 +74,9 @@ bool tc_json_is(const json_t *object, const char *name, const char *text)
 
 json_t *tc_json_find(const json_t *array, const char *name, const char *text)
 {
-    for (size_t i = 0; i < json_array_size(array); i++)
-        if (tc_json_is(json_array_get(array, i), name, text))
-            return json_array_get(array, i);
+    TC_JSON_EACH (item, array)
+        if (tc_json_is(item, name, text))
+            return item;
     return NULL;
 }
 
@@ -138,13 +138,10 @@ bool tc_json_is_missed(const json_t *threshold)
 
 const json_t *tc_json_metric(const json_t *result, const char *name, const char *tags, const char *statistic)
 {
-    const json_t *metrics = json_object_get(result, "metrics");
-    for (size_t i = 0; i < json_array_size(metrics); i++) {
-        const json_t *metric = json_array_get(metrics, i);
+    TC_JSON_EACH (metric, json_object_get(result, "metrics"))
         if (strcmp(tc_json_string(metric, "name"), name) == 0 && strcmp(tc_json_string(metric, "tags"), tags) == 0 &&
             strcmp(tc_json_string(metric, "statistic"), statistic) == 0)
             return metric;
-    }
     return NULL;
 }
 

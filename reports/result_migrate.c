@@ -102,8 +102,8 @@ static void migrate_finding(json_t *finding)
 
 static void migrate_findings(const json_t *list)
 {
-    for (size_t i = 0; i < json_array_size(list); i++)
-        migrate_finding(json_array_get(list, i));
+    TC_JSON_EACH (item, list)
+        migrate_finding(item);
 }
 
 static void migrate_id(json_t *finding, const char *rule, const char *cause)
@@ -131,8 +131,8 @@ static json_t *recover_blame(const json_t *result)
     size_t count = 0;
     if (!json_is_array(nodes))
         nodes = json_object_get(result, "traitors");
-    for (size_t i = 0; i < json_array_size(nodes); i++)
-        count += json_integer_value(json_array_get(nodes, i)) < TC_CLIENT_FIRST;
+    TC_JSON_EACH (node, nodes)
+        count += json_integer_value(node) < TC_CLIENT_FIRST;
     return json_sprintf("%zu %s%s of %lld allowed", count, is_liveness ? "faulty replica" : "traitor",
                         count == 1 ? "" : "s", allowed);
 }
@@ -186,11 +186,9 @@ static const char *recover_run_cause(const char *text)
 
 static void migrate_claims(const json_t *claims)
 {
-    for (size_t i = 0; i < json_array_size(claims); i++) {
-        json_t *claim = json_array_get(claims, i);
+    TC_JSON_EACH (claim, claims)
         if (tc_json_is(claim, "name", "run"))
             set_if_missing(claim, "cause", json_string(recover_run_cause(tc_json_string(claim, "text"))));
-    }
 }
 
 /* ---- notes ---- */
@@ -218,10 +216,9 @@ static enum tc_note_kind recover_note_kind(const char *text)
 
 static void migrate_notes(json_t *result)
 {
-    const json_t *notes = json_object_get(result, "notes");
     json_t *kinds = json_array();
-    for (size_t i = 0; i < json_array_size(notes); i++) {
-        const char *text = json_string_value(json_array_get(notes, i));
+    TC_JSON_EACH (note, json_object_get(result, "notes")) {
+        const char *text = json_string_value(note);
         const enum tc_note_kind kind = text ? recover_note_kind(text) : TC_NOTE_PLAIN;
         json_array_append_new(kinds, json_string(tc_note_kind_name(kind)));
         if (kind == TC_NOTE_SIGNATURE_MODEL)
@@ -234,9 +231,8 @@ static void migrate_notes(json_t *result)
 
 static void migrate_run(json_t *result)
 {
-    const json_t *oracles = json_object_get(result, "oracles");
-    for (size_t i = 0; i < json_array_size(oracles); i++)
-        migrate_findings(json_object_get(json_array_get(oracles, i), "findings"));
+    TC_JSON_EACH (oracle, json_object_get(result, "oracles"))
+        migrate_findings(json_object_get(oracle, "findings"));
     migrate_finding(json_object_get(result, "first"));
     migrate_verdict(result);
     migrate_claims(json_object_get(result, "claims"));
@@ -247,8 +243,7 @@ static void migrate_run(json_t *result)
 static json_t *recover_evidence_heads(const json_t *evidence)
 {
     json_t *heads = json_array();
-    for (size_t i = 0; i < json_array_size(evidence); i++) {
-        const json_t *line = json_array_get(evidence, i);
+    TC_JSON_EACH (line, evidence) {
         const char *text = json_is_string(line) ? json_string_value(line) : "";
         const char *fields = strstr(text, ": {");
         json_array_append_new(heads, tc_json_count(fields ? (size_t)(fields - text) : strlen(text)));
@@ -259,8 +254,7 @@ static json_t *recover_evidence_heads(const json_t *evidence)
 /* The questions or the findings of a probe. */
 static void migrate_probe_items(const json_t *items)
 {
-    for (size_t i = 0; i < json_array_size(items); i++) {
-        json_t *item = json_array_get(items, i);
+    TC_JSON_EACH (item, items) {
         if (tc_json_has(item, "oracle"))
             set_if_missing(item, "rule", recover_rule(item));
         if (tc_json_has(item, "evidence"))
@@ -283,14 +277,13 @@ static json_t *recover_note_key(const json_t *note)
 
 static void migrate_sweep_runs(const json_t *runs)
 {
-    for (size_t i = 0; i < json_array_size(runs); i++) {
-        json_t *run = json_array_get(runs, i);
+    TC_JSON_EACH (run, runs) {
         const json_t *notes = json_object_get(run, "notes");
         if (!notes || tc_json_has(run, "note_keys"))
             continue;
         json_t *keys = json_array();
-        for (size_t k = 0; k < json_array_size(notes); k++)
-            json_array_append_new(keys, recover_note_key(json_array_get(notes, k)));
+        TC_JSON_EACH (note, notes)
+            json_array_append_new(keys, recover_note_key(note));
         tc_json_set(run, "note_keys", keys);
         migrate_notes(run);
     }
@@ -299,8 +292,7 @@ static void migrate_sweep_runs(const json_t *runs)
 /* Whatever a hunt called a rule was one, unless it came from a crash, a halt or a restart. */
 static void migrate_hunt_groups(const json_t *groups)
 {
-    for (size_t i = 0; i < json_array_size(groups); i++) {
-        json_t *group = json_array_get(groups, i);
+    TC_JSON_EACH (group, groups) {
         const char *oracle = tc_json_string(group, "oracle"), *rule = tc_json_string(group, "rule");
         const bool is_cause = strcmp(oracle, "crashes") == 0 || strcmp(oracle, "bounded-recovery") == 0 ||
                               strcmp(rule, "after-restart") == 0;
@@ -315,9 +307,9 @@ static void migrate_hunt_groups(const json_t *groups)
 /* In format 1, a quarantine could set a finding aside. */
 static void migrate_gate_findings(const json_t *findings)
 {
-    for (size_t i = 0; i < json_array_size(findings); i++)
-        if (tc_json_is(json_array_get(findings, i), "state", "quarantined"))
-            tc_json_set(json_array_get(findings, i), "state", json_string("waived"));
+    TC_JSON_EACH (finding, findings)
+        if (tc_json_is(finding, "state", "quarantined"))
+            tc_json_set(finding, "state", json_string("waived"));
 }
 
 void tc_result_migrate(json_t *result)
@@ -327,9 +319,8 @@ void tc_result_migrate(json_t *result)
         migrate_hunt_groups(json_object_get(result, "violations"));
     if (tc_json_has(result, "cases"))
         migrate_gate_findings(json_object_get(result, "findings"));
-    const json_t *points = json_object_get(result, "points");
-    for (size_t i = 0; i < json_array_size(points); i++)
-        migrate_sweep_runs(json_object_get(json_array_get(points, i), "runs"));
+    TC_JSON_EACH (point, json_object_get(result, "points"))
+        migrate_sweep_runs(json_object_get(point, "runs"));
     if (tc_json_has(result, "questions")) {
         migrate_probe_items(json_object_get(result, "questions"));
         migrate_probe_items(json_object_get(result, "findings"));

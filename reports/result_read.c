@@ -159,7 +159,6 @@ static const char *find_type_fault(const json_t *value, const char *name, int de
 {
     const char *key, *fault = NULL;
     json_t *item;
-    size_t i;
     char below[256] = "";
     if (depth == DEPTH_MAX)
         return NULL;
@@ -170,11 +169,9 @@ static const char *find_type_fault(const json_t *value, const char *name, int de
                 break;
         }
     } else if (json_is_array(value)) {
-        json_array_foreach(value, i, item)
-        {
-            if ((fault = find_type_fault(item, name, depth + 1, below)))
+        TC_JSON_EACH (element, value)
+            if ((fault = find_type_fault(element, name, depth + 1, below)))
                 break;
-        }
     } else {
         fault = expected_type(name, value);
     }

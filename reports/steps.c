@@ -136,21 +136,17 @@ bool tc_steps_is_claim(const json_t *claim)
 /* That entry of a list of claims if it is open or broken, and not waived; else NULL. */
 static const json_t *find_unmet(const json_t *claims)
 {
-    for (size_t i = 0; i < json_array_size(claims); i++) {
-        const json_t *claim = json_array_get(claims, i);
+    TC_JSON_EACH (claim, claims)
         if (tc_steps_is_claim(claim) && !tc_json_is(claim, "outcome", "shown") && !tc_json_true(claim, "waived"))
             return claim;
-    }
     return NULL;
 }
 
 const json_t *tc_steps_find_decisive(const json_t *result)
 {
-    const json_t *claim = find_unmet(json_object_get(result, "claims")), *step;
+    const json_t *claim = find_unmet(json_object_get(result, "claims"));
     const char *text = tc_json_string(claim, "text");
-    size_t i;
-    json_array_foreach(claim ? tc_steps_list(result) : NULL, i, step)
-    {
+    TC_JSON_EACH (step, claim ? tc_steps_list(result) : NULL) {
         if (tc_step_has_outcome(step, tc_json_string(claim, "outcome")) &&
             tc_json_integer(step, "line") == read_line(text) &&
             strncmp(tc_json_string(step, "file"), text, strcspn(text, ":")) == 0)

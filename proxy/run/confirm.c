@@ -18,11 +18,8 @@ static bool is_distrusted(const char *dir)
     struct tc_error err = {0};
     json_auto_t *result = tc_result_read(dir, &err);
     bool is_found = false;
-    const json_t *claims = json_object_get(result, "claims");
-    for (size_t i = 0; i < json_array_size(claims); i++) {
-        const json_t *claim = json_array_get(claims, i);
+    TC_JSON_EACH (claim, json_object_get(result, "claims"))
         is_found |= tc_json_is(claim, "cause", "not-faithful");
-    }
     return is_found;
 }
 

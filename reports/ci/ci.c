@@ -44,8 +44,7 @@ const json_t *tc_ci_worst(const struct tc_ci *ci)
 {
     const json_t *worst = NULL;
     const struct tc_found *gravest = tc_found_gravest(&ci->findings);
-    for (size_t i = 0; i < json_array_size(ci->cases); i++) {
-        const json_t *item = json_array_get(ci->cases, i);
+    TC_JSON_EACH (item, ci->cases) {
         if (gravest && tc_json_is(item, "id", tc_buf_get(&gravest->id)))
             return item;
         if (!worst || rank_case(item) > rank_case(worst))
@@ -68,12 +67,9 @@ json_t *tc_ci_add(struct tc_ci *ci, enum tc_ci_weight weight)
 /* The missed threshold that comes first. */
 static const char *find_metric(const json_t *result)
 {
-    const json_t *thresholds = json_object_get(result, "thresholds");
-    for (size_t i = 0; i < json_array_size(thresholds); i++) {
-        const json_t *threshold = json_array_get(thresholds, i);
+    TC_JSON_EACH (threshold, json_object_get(result, "thresholds"))
         if (tc_json_is_missed(threshold))
             return tc_json_string(threshold, "metric");
-    }
     return "";
 }
 

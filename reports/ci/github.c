@@ -93,8 +93,7 @@ static bool is_same(const json_t *a, const json_t *b)
 static unsigned collect_groups(const struct tc_ci *ci, enum tc_ci_weight weight, struct group *groups, size_t *count)
 {
     unsigned lost = 0;
-    for (size_t i = 0; i < json_array_size(ci->cases); i++) {
-        const json_t *item = json_array_get(ci->cases, i);
+    TC_JSON_EACH (item, ci->cases) {
         size_t at = 0;
         if (tc_ci_weight(item) != weight || tc_json_true(item, "listed"))
             continue;
@@ -116,8 +115,7 @@ static unsigned collect_groups(const struct tc_ci *ci, enum tc_ci_weight weight,
 static const json_t *find_case(const struct tc_ci *ci, const struct tc_found *found)
 {
     const json_t *named = NULL;
-    for (size_t i = 0; i < json_array_size(ci->cases); i++) {
-        const json_t *item = json_array_get(ci->cases, i);
+    TC_JSON_EACH (item, ci->cases) {
         if (tc_json_is(item, "id", tc_buf_get(&found->id)))
             return item;
         if (json_equal(json_object_get(item, "name"), json_array_get(found->cases, 0)))

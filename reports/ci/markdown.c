@@ -13,8 +13,7 @@ static void add_rows(struct tc_doc *table, const struct tc_ci *ci, enum tc_ci_we
 {
     static const enum tc_tone tones[] = {
         [TC_CI_PASSED] = TC_TONE_GOOD, [TC_CI_UNSURE] = TC_TONE_WARN, [TC_CI_FAILED] = TC_TONE_BAD};
-    for (size_t i = 0; i < json_array_size(ci->cases); i++) {
-        const json_t *item = json_array_get(ci->cases, i);
+    TC_JSON_EACH (item, ci->cases) {
         const char *world = tc_json_string(item, "world");
         if (tc_ci_weight(item) != weight || (*shown)++ >= TC_CI_ROWS_MAX)
             continue;
@@ -38,9 +37,9 @@ static void add_tables(struct tc_doc *root, const struct tc_ci *ci)
                                                {.name = "time", .is_number = true},
                                                {.name = "found"}};
     struct tc_doc *rest = root;
-    const json_t *item;
-    size_t i, passed = 0, shown = 0;
-    json_array_foreach(ci->cases, i, item) passed += tc_ci_weight(item) == TC_CI_PASSED;
+    size_t passed = 0, shown = 0;
+    TC_JSON_EACH (item, ci->cases)
+        passed += tc_ci_weight(item) == TC_CI_PASSED;
     if (passed < json_array_size(ci->cases)) {
         struct tc_doc *table = tc_doc_table(root, columns, sizeof columns / sizeof *columns);
         add_rows(table, ci, TC_CI_FAILED, &shown);

@@ -83,10 +83,8 @@ bool tc_results_match(const json_t *a, const json_t *b, char why[static TC_MISMA
 static json_t *list_phases(const json_t *result)
 {
     struct tc_buf text = {0};
-    const json_t *phases = json_object_get(result, "phases");
-    for (size_t i = 0; i < json_array_size(phases); i++) {
-        const json_t *phase = json_array_get(phases, i);
-        tc_buf_add(&text, i > 0 ? ", " : "");
+    TC_JSON_EACH (phase, json_object_get(result, "phases")) {
+        tc_buf_add(&text, phase_at > 0 ? ", " : "");
         tc_buf_duration(&text, tc_json_has(phase, "asked_ns") ? tc_json_ns(phase, "asked_ns") : 0);
     }
     return tc_json_take_text(&text);

@@ -77,8 +77,8 @@ void tc_found_list_free(struct tc_found_list *list)
 
 bool tc_found_has_case(const struct tc_found *found, const char *name)
 {
-    for (size_t i = 0; i < json_array_size(found->cases); i++)
-        if (strcmp(json_string_value(json_array_get(found->cases, i)), name) == 0)
+    TC_JSON_EACH (item, found->cases)
+        if (strcmp(json_string_value(item), name) == 0)
             return true;
     return false;
 }
@@ -94,9 +94,9 @@ void tc_found_add_case(struct tc_found *found, const char *name)
 
 static void add_cases(struct tc_found *found, const json_t *names)
 {
-    for (size_t i = 0; i < json_array_size(names); i++)
-        if (json_is_string(json_array_get(names, i)))
-            tc_found_add_case(found, json_string_value(json_array_get(names, i)));
+    TC_JSON_EACH (name, names)
+        if (json_is_string(name))
+            tc_found_add_case(found, json_string_value(name));
 }
 
 static bool is_same(const struct tc_found *a, const struct tc_found *b)
@@ -213,10 +213,9 @@ json_t *tc_found_write_mixes(tc_mixes mixes)
 
 tc_mixes tc_found_read_mixes(const json_t *finding)
 {
-    const json_t *names = json_object_get(finding, "preceded_by");
     tc_mixes mixes = 0;
-    for (size_t i = 0; i < json_array_size(names); i++) {
-        const char *name = json_string_value(json_array_get(names, i));
+    TC_JSON_EACH (item, json_object_get(finding, "preceded_by")) {
+        const char *name = json_string_value(item);
         const int mix = name ? tc_mix_parse(name) : -1;
         mixes |= TC_MIX_BIT(mix < 0 ? 0 : mix);
     }

@@ -17,10 +17,8 @@ void tc_logged_add_healthy(json_t *healthy, const json_t *result)
     const json_t *warnings = json_object_get(result, "log_warnings");
     if (json_is_array(warnings))
         tc_json_set(healthy, ANY_RUN, json_true());
-    for (size_t i = 0; i < json_array_size(warnings); i++) {
-        const json_t *warning = json_array_get(warnings, i);
+    TC_JSON_EACH (warning, warnings)
         tc_json_set(healthy, tc_json_string(warning, "key"), json_true());
-    }
 }
 
 /* The time up to which the run was healthy; 0 if it did not show that. */
@@ -33,15 +31,10 @@ static uint64_t find_healthy_end_ns(const json_t *result, uint64_t found_ns)
 
 static bool is_of_suspect(const json_t *warning, const json_t *finding)
 {
-    const json_t *replica, *suspect;
-    size_t i, k;
-    json_array_foreach(json_object_get(warning, "replicas"), i, replica)
-    {
-        json_array_foreach(json_object_get(finding, "suspects"), k, suspect)
-        {
+    TC_JSON_EACH (replica, json_object_get(warning, "replicas")) {
+        TC_JSON_EACH (suspect, json_object_get(finding, "suspects"))
             if (json_equal(replica, suspect))
                 return true;
-        }
     }
     return false;
 }

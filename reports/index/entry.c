@@ -55,13 +55,11 @@ static void set_text(json_t *entry, const char *name, const char *text)
 static void set_args(json_t *entry, const json_t *result)
 {
     TC_AUTO(tc_buf) text = {0};
-    const json_t *args = json_object_get(result, "args");
-    for (size_t i = 0; i < json_array_size(args); i++) {
-        const json_t *arg = json_array_get(args, i);
+    TC_JSON_EACH (arg, json_object_get(result, "args")) {
         const char *value = json_string_value(arg) ? json_string_value(arg) : "", *dot = strchr(value, '.');
         const size_t decimals = dot ? strspn(dot + 1, "0123456789") : 0;
         const bool is_long = decimals > 4 && !dot[1 + decimals]; /* 1/3 */
-        tc_buf_add(&text, i > 0 ? " " : "");
+        tc_buf_add(&text, arg_at > 0 ? " " : "");
         tc_buf_bytes(&text, value, strlen(value) - (is_long ? decimals - 4 : 0));
         tc_buf_add(&text, is_long ? "…" : "");
     }
@@ -99,17 +97,16 @@ static void set_hunt_text(json_t *entry, const json_t *result)
 /* "16 cases, 2 did not pass: slow-leader, …", or the count of the findings if they explain the verdict. */
 static void set_gate_text(json_t *entry, const json_t *result)
 {
-    const json_t *item, *cases = json_object_get(result, "cases");
+    const json_t *cases = json_object_get(result, "cases");
     TC_AUTO(tc_buf) text = {0}, names = {0};
     TC_AUTO(tc_found_list) list = {0};
-    size_t i, failed = 0;
+    size_t failed = 0;
     tc_found_read(json_object_get(result, "findings"), &list);
     tc_json_set(entry, "findings", json_integer(list.count));
     const char *first = tc_json_string(json_array_get(cases, 0), "name");
     if (json_array_size(cases) == 1 && strncmp(first, TC_FOUND_CASE, strlen(TC_FOUND_CASE)) == 0)
         tc_json_set(entry, "single", json_true());
-    json_array_foreach(cases, i, item)
-    {
+    TC_JSON_EACH (item, cases) {
         const char *verdict = tc_json_string(item, "verdict");
         if (strcmp(verdict, "passed") != 0 && strcmp(verdict, "quarantined") != 0 && strcmp(verdict, "known") != 0 &&
             strcmp(verdict, "not tested") != 0)
@@ -128,9 +125,7 @@ static void set_gate_text(json_t *entry, const json_t *result)
 /* The attack's phase is the one that every run of a scenario has, also without an attack. */
 static void set_measured(json_t *entry, const json_t *result)
 {
-    const json_t *phases = json_object_get(result, "phases");
-    for (size_t i = 0; i < json_array_size(phases); i++) {
-        const json_t *phase = json_array_get(phases, i);
+    TC_JSON_EACH (phase, json_object_get(result, "phases")) {
         if (!tc_json_is(phase, "name", "during"))
             continue;
         if (tc_json_integer(phase, "latency_p50_ns") > 0 &&

@@ -20,8 +20,7 @@ struct choices {
 static void count_choices(const json_t *list, const char *member, struct choices *out)
 {
     out->count = 0;
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *entry = json_array_get(list, i);
+    TC_JSON_EACH (entry, list) {
         const char *value = tc_json_string(entry, member);
         size_t at = 0;
         while (at < out->count && strcmp(out->values[at], value) != 0)
@@ -110,8 +109,7 @@ static void add_gate(struct tc_doc *root, const char *out_dir, const json_t *ent
 static json_t *add_gates(struct tc_doc *root, const char *out_dir, const json_t *list)
 {
     json_t *gates = json_object(), *suites = json_object();
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        json_t *entry = json_array_get(list, i);
+    TC_JSON_EACH (entry, list) {
         if (!is_gate(entry))
             continue;
         json_object_set(gates, tc_json_string(entry, "path"), entry);
@@ -234,8 +232,7 @@ static void add_run(struct tc_doc *table, const json_t *entry, const json_t *gat
 static void add_rows(struct tc_doc *table, const json_t *list, json_t *gates)
 {
     json_auto_t *waiting = json_copy(gates);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        json_t *entry = json_array_get(list, i);
+    TC_JSON_EACH (entry, list) {
         const char *gate = tc_json_string(entry, is_gate(entry) ? "path" : "gate");
         if (json_object_get(waiting, gate))
             add_run(table, json_object_get(waiting, gate), NULL);

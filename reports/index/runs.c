@@ -168,15 +168,14 @@ static int write_list(int fd, const char *path, const struct known *known, const
                       const struct tc_buf *fresh, size_t fresh_count, struct tc_error *err)
 {
     TC_AUTO(tc_buf) text = {0};
-    const json_t *entry;
-    size_t i;
     const bool append = known->usable && known->lines + fresh_count == json_array_size(runs->list);
     if (append) {
         tc_buf_bytes(&text, tc_buf_get(fresh), fresh->len);
     } else {
         tc_buf_format(&text, "{\"index\":%d,\"about\":\"what index.html shows of each run; can be deleted\"}\n",
                       FORMAT);
-        json_array_foreach(runs->list, i, entry) add_line(&text, entry);
+        TC_JSON_EACH (entry, runs->list)
+            add_line(&text, entry);
     }
     int status = text.failed ? tc_error_set(err, TC_EMEMORY, "%s: no memory for it", path) : 0;
     errno = 0;

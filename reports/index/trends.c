@@ -57,8 +57,7 @@ static bool is_comparable(const json_t *entry)
 static size_t collect_trends(const struct tc_index_runs *runs, struct trend *trends, unsigned *lost)
 {
     size_t count = 0;
-    for (size_t i = 0; i < json_array_size(runs->list); i++) {
-        const json_t *entry = json_array_get(runs->list, i);
+    TC_JSON_EACH (entry, runs->list) {
         if (!is_comparable(entry))
             continue;
         struct trend *t = find_trend(trends, &count, entry);

@@ -27,9 +27,7 @@ static void add_word(struct tc_doc *parent, const char *word)
 /* The excuses that the claims rely on. */
 static void add_excuses(struct tc_doc *table, const json_t *result)
 {
-    const json_t *excuses = json_object_get(result, "excuses");
-    for (size_t i = 0; i < json_array_size(excuses); i++) {
-        const json_t *excuse = json_array_get(excuses, i);
+    TC_JSON_EACH (excuse, json_object_get(result, "excuses")) {
         struct tc_doc *row = tc_doc_row(table);
         add_word(tc_doc_cell(row, NULL), "excused");
         tc_doc_add(tc_doc_cell(row, NULL), TC_DOC_STRONG, tc_json_string(excuse, "kind"));
@@ -48,8 +46,7 @@ void tc_page_claims(struct tc_doc *parent, const json_t *result)
     table->class = "claims";
     table->headless = TC_PAGE | TC_TERMINAL;
     tc_doc_attribute(table, "aria-label", "Claims");
-    for (size_t i = 0; i < json_array_size(claims); i++) {
-        const json_t *claim = json_array_get(claims, i);
+    TC_JSON_EACH (claim, claims) {
         struct tc_doc *row = tc_doc_row(table);
         add_word(tc_doc_cell(row, NULL), tc_claim_word(claim));
         tc_doc_add(tc_doc_cell(row, NULL), TC_DOC_STRONG, tc_json_string(claim, "name"));
@@ -63,9 +60,7 @@ void tc_page_claims_folded(struct tc_doc *parent, const json_t *result)
 {
     struct tc_doc *fold = tc_doc_styled(parent, TC_DOC_FOLD, "folded", "Claims"), *names = NULL;
     const char *word = "";
-    const json_t *claims = json_object_get(result, "claims");
-    for (size_t i = 0; i < json_array_size(claims); i++) {
-        const json_t *claim = json_array_get(claims, i);
+    TC_JSON_EACH (claim, json_object_get(result, "claims")) {
         if (names && strcmp(word, tc_claim_word(claim)) == 0) {
             tc_doc_text(names, ",");
         } else {

@@ -51,10 +51,8 @@ static void add_evidence_name(struct tc_doc *parent, const json_t *finding)
 /* Names the replicas that detectors caught in a run that holds. */
 static void add_caught(struct tc_doc *pairs, const json_t *result)
 {
-    const json_t *oracle;
-    size_t i, shown = 0;
-    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
-    {
+    size_t shown = 0;
+    TC_JSON_EACH (oracle, json_object_get(result, "oracles")) {
         const json_t *finding = json_array_get(json_object_get(oracle, "findings"), 0);
         if (!tc_json_is(oracle, "status", "caught") || !finding)
             continue;
@@ -65,9 +63,8 @@ static void add_caught(struct tc_doc *pairs, const json_t *result)
 
 void tc_page_because(struct tc_doc *parent, const json_t *result)
 {
-    const json_t *first = json_object_get(result, "first"), *item;
+    const json_t *first = json_object_get(result, "first");
     struct tc_doc *pairs = tc_doc_pairs(parent, 0);
-    size_t i;
     if (!json_is_object(first)) {
         add_caught(pairs, result);
         return;
@@ -78,5 +75,6 @@ void tc_page_because(struct tc_doc *parent, const json_t *result)
     tc_doc_pair(pairs, "First bad fault", tc_json_string(json_object_get(result, "first_bad_decision"), "text"));
     add_evidence_name(tc_doc_pair(pairs, "Found by", tc_json_string(first, "oracle")), first);
     struct tc_doc *steps = tc_doc_styled(tc_doc_pair(pairs, "Evidence", NULL), TC_DOC_STEPS, "evidence", NULL);
-    json_array_foreach(json_object_get(first, "evidence"), i, item) add_evidence_item(steps, item);
+    TC_JSON_EACH (item, json_object_get(first, "evidence"))
+        add_evidence_item(steps, item);
 }

@@ -16,13 +16,12 @@ static void add_recoveries(struct tc_doc *section, const json_t *result)
                  "Decisions paused for longer than the view timer and than is usual here; ");
     tc_buf_format(text, "the first one after the pause came %.3f s into the run",
                   (double)tc_json_ns(result, "recovered_ns") / 1e9);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *one = json_array_get(list, i);
-        if (i > 0)
+    TC_JSON_EACH (one, list) {
+        if (one_at > 0)
             tc_buf_format(text, "%s%.1f s",
-                          i == 1                           ? ", after later pauses at "
-                          : i + 1 == json_array_size(list) ? " and "
-                                                           : ", ",
+                          one_at == 1                           ? ", after later pauses at "
+                          : one_at + 1 == json_array_size(list) ? " and "
+                                                                : ", ",
                           (double)json_integer_value(one) / 1e9);
     }
     tc_buf_add(text, ".");
@@ -31,11 +30,9 @@ static void add_recoveries(struct tc_doc *section, const json_t *result)
 /* Whether operations are known: a chain's blocks may contain transactions of other clients. */
 static bool has_operations(const json_t *phases)
 {
-    for (size_t i = 0; i < json_array_size(phases); i++) {
-        const json_t *phase = json_array_get(phases, i);
+    TC_JSON_EACH (phase, phases)
         if (tc_json_number(phase, "operations_per_s") > 0)
             return true;
-    }
     return false;
 }
 
@@ -43,11 +40,8 @@ static bool has_operations(const json_t *phases)
 static const char *name_phase(const json_t *result, const json_t *phase)
 {
     bool whole = !tc_world_of(tc_json_string(result, "world"))->can_attack;
-    const json_t *phases = json_object_get(result, "phases");
-    for (size_t i = 0; i < json_array_size(phases); i++) {
-        const json_t *other = json_array_get(phases, i);
+    TC_JSON_EACH (other, json_object_get(result, "phases"))
         whole &= other == phase || tc_json_ns(other, "begin_ns") == TC_NEVER_NS;
-    }
     return whole ? "all of it" : tc_json_string(phase, "name");
 }
 
@@ -56,9 +50,7 @@ static uint64_t count_view_changes(const json_t *result, const char *phase)
 {
     char tags[64];
     snprintf(tags, sizeof tags, "%s%s", *phase ? "phase:" : "", phase);
-    const json_t *metrics = json_object_get(result, "metrics");
-    for (size_t i = 0; i < json_array_size(metrics); i++) {
-        const json_t *metric = json_array_get(metrics, i);
+    TC_JSON_EACH (metric, json_object_get(result, "metrics")) {
         const double value = tc_json_number(metric, "value");
         if (tc_json_is(metric, "name", "view_changes") && tc_json_is(metric, "tags", tags) && value > 0 && value < 1e15)
             return (uint64_t)value;
@@ -112,8 +104,7 @@ void tc_page_phases(struct tc_doc *section, const json_t *result)
     }
     if (operations)
         add_number_column(table, operation_speed.name, operation_speed.label);
-    for (size_t i = 0; i < json_array_size(phases); i++) {
-        const json_t *phase = json_array_get(phases, i);
+    TC_JSON_EACH (phase, phases) {
         uint64_t begin = tc_json_ns(phase, "begin_ns"), end = tc_json_ns(phase, "end_ns");
         if (begin == TC_NEVER_NS || end == TC_NEVER_NS)
             continue;
@@ -163,14 +154,10 @@ static double find_measured_cost(const json_t *result, const char *phase, const 
 /* The formula's share of one kind, which may have several message types. */
 static double find_expected_cost(const json_t *result, const char *kind)
 {
-    const json_t *row;
-    size_t i;
     double sum = 0;
-    json_array_foreach(json_object_get(json_object_get(result, "cost"), "by_type"), i, row)
-    {
+    TC_JSON_EACH (row, json_object_get(json_object_get(result, "cost"), "by_type"))
         if (tc_json_is(row, "kind", kind))
             sum += tc_json_number(row, "messages");
-    }
     return sum;
 }
 
@@ -253,8 +240,7 @@ void tc_page_metrics(struct tc_doc *root, const json_t *result)
     struct tc_doc *section = tc_doc_section(root, "metrics", "All that was measured");
     struct tc_doc *fold = tc_doc_addf(section, TC_DOC_FOLD, "%zu values", json_array_size(list));
     struct tc_doc *table = tc_page_table(fold, names, 4, 3);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *metric = json_array_get(list, i);
+    TC_JSON_EACH (metric, list) {
         struct tc_doc *row = tc_doc_row(table);
         tc_doc_cell(row, tc_json_string(metric, "name"));
         tc_doc_cell(row, tc_json_string(metric, "tags"));

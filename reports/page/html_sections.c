@@ -173,8 +173,7 @@ static void add_unread_box(struct tc_doc *boxes, const json_t *result)
     if (json_array_size(kinds) == 0)
         return;
     const struct box box = add_box(boxes, result, "Traffic that was not read");
-    for (size_t i = 0; i < json_array_size(kinds); i++) {
-        const json_t *kind = json_array_get(kinds, i);
+    TC_JSON_EACH (kind, kinds) {
         const char *channel = tc_json_string(kind, "channel");
         struct tc_buf *value = add_pair(box, tc_json_string(kind, "type"), NULL);
         tc_buf_count(value, (uint64_t)tc_json_integer(kind, "messages"));

@@ -18,8 +18,7 @@ void tc_page_signatures(struct tc_doc *root, const json_t *result)
 {
     static const char *const names[] = {"Message",        "Delivered",       "Signatures",
                                         "Bytes, as sent", "Bytes, modelled", "Longest delay"};
-    const json_t *signatures = json_object_get(result, "signatures"), *type;
-    size_t i;
+    const json_t *signatures = json_object_get(result, "signatures");
     if (!json_is_object(signatures))
         return;
     struct tc_doc *section =
@@ -29,8 +28,7 @@ void tc_page_signatures(struct tc_doc *root, const json_t *result)
                         "from the sender's write until the receiver has verified the message.");
     add_scheme(section, json_object_get(signatures, "scheme"));
     struct tc_doc *table = tc_page_table(section, names, sizeof names / sizeof *names, 1);
-    json_array_foreach(json_object_get(signatures, "types"), i, type)
-    {
+    TC_JSON_EACH (type, json_object_get(signatures, "types")) {
         struct tc_doc *row = tc_doc_row(table);
         tc_doc_cell(row, tc_json_string(type, "name"));
         tc_page_cell_count(row, type, "messages");

@@ -77,14 +77,10 @@ void tc_page_oracles(struct tc_doc *root, const json_t *result)
                                              "An oracle checks one property of the correct replicas. If an oracle "
                                              "could not test its property, the table says why.");
     struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
-    const json_t *oracle;
-    size_t i;
     table->class = "oracles";
     table->headless = TC_TERMINAL;
     for (size_t k = 0; k < sizeof order / sizeof *order; k++)
-        json_array_foreach(json_object_get(result, "oracles"), i, oracle)
-        {
+        TC_JSON_EACH (oracle, json_object_get(result, "oracles"))
             if (tc_json_is(oracle, "status", order[k].status))
                 add_row(table, result, oracle)->formats = order[k].formats;
-        }
 }

@@ -116,12 +116,9 @@ static unsigned count_blocks(const char *table)
 
 static void shade_attack(struct tc_buf *gp, const json_t *result)
 {
-    const json_t *phase;
-    size_t i;
     if (!*tc_json_string(result, "attack"))
         return; /* a run without an attack also has a middle phase */
-    json_array_foreach(json_object_get(result, "phases"), i, phase)
-    {
+    TC_JSON_EACH (phase, json_object_get(result, "phases")) {
         uint64_t begin = tc_json_ns(phase, "begin_ns"), end = tc_json_ns(phase, "end_ns");
         if (!tc_json_is(phase, "name", "during") || begin == TC_NEVER_NS || end == TC_NEVER_NS)
             continue;
@@ -152,11 +149,9 @@ static void mark_recoveries(struct tc_buf *gp, const json_t *result)
     unsigned number = 0;
     if (json_array_size(list) == 0 && first != TC_NEVER_NS)
         mark_one(gp, first, end, ++number);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *one = json_array_get(list, i);
+    TC_JSON_EACH (one, list)
         if (json_is_integer(one) && json_integer_value(one) >= 0 && number < RECOVERIES_MAX)
             mark_one(gp, (uint64_t)json_integer_value(one), end, ++number);
-    }
 }
 
 static int write_script(const char *dir, const struct plot *plot, const json_t *result, const char *table,

@@ -43,11 +43,9 @@ static bool is_gap(const json_t *oracle)
 
 static void add_untested_oracles(struct tc_buf *out, const json_t *result, bool has_passed)
 {
-    const json_t *oracle;
     const char *names[NAMES_SHOWN];
-    size_t i, count = 0;
-    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
-    {
+    size_t count = 0;
+    TC_JSON_EACH (oracle, json_object_get(result, "oracles")) {
         const char *name = tc_json_string(oracle, "name");
         add_entry(out, "the rules that the protocol file turns off: ", tc_json_string(oracle, "rules_off"));
         if (!is_gap(oracle))
@@ -62,7 +60,7 @@ static void add_untested_oracles(struct tc_buf *out, const json_t *result, bool 
         return;
     const size_t shown = count > NAMES_SHOWN ? NAMES_SHOWN - 1 : count;
     tc_summary_entry(out);
-    for (i = 0; i < shown; i++)
+    for (size_t i = 0; i < shown; i++)
         tc_buf_format(out, "%s%s", i == 0 ? "" : i + 1 == count ? " and " : ", ", names[i]);
     if (count > shown)
         tc_buf_format(out, " and %zu more oracles", count - shown);
@@ -71,9 +69,7 @@ static void add_untested_oracles(struct tc_buf *out, const json_t *result, bool 
 
 static void add_claims(struct tc_summary *summary, const json_t *result)
 {
-    const json_t *claims = json_object_get(result, "claims");
-    for (size_t i = 0; i < json_array_size(claims); i++) {
-        const json_t *claim = json_array_get(claims, i);
+    TC_JSON_EACH (claim, json_object_get(result, "claims")) {
         const char *name = tc_json_string(claim, "name"), *text = tc_json_string(claim, "text");
         /* A finding leaves most other claims open. An inconclusive run has its open claims in the headline. */
         if (tc_claim_is_open(claim) && summary->outcome != TC_SUMMARY_INCONCLUSIVE &&
@@ -92,13 +88,10 @@ static void add_claims(struct tc_summary *summary, const json_t *result)
 
 static void add_unjudged_thresholds(struct tc_buf *out, const json_t *result)
 {
-    const json_t *thresholds = json_object_get(result, "thresholds");
-    for (size_t i = 0; i < json_array_size(thresholds); i++) {
-        const json_t *threshold = json_array_get(thresholds, i);
+    TC_JSON_EACH (threshold, json_object_get(result, "thresholds"))
         if (tc_json_is_processor_bound(threshold))
             tc_buf_format(tc_summary_entry(out), "the threshold %s %s %s", tc_json_string(threshold, "metric"),
                           tc_json_string(threshold, "condition"), tc_json_string(threshold, "reason"));
-    }
 }
 
 bool tc_page_is_routine_note(const json_t *result, size_t index)
@@ -114,18 +107,14 @@ bool tc_page_is_routine_note(const json_t *result, size_t index)
 static void add_replica_notes(struct tc_buf *out, const json_t *result)
 {
     const json_t *validators = json_object_get(result, "validators"), *suspects = json_object_get(result, "suspects");
-    const json_t *item;
-    size_t i;
-    json_array_foreach(json_object_get(result, "excuses"), i, item)
-    {
+    TC_JSON_EACH (item, json_object_get(result, "excuses")) {
         if (!*tc_json_string(item, "error") || !tc_json_is(result, "verdict", "holds")) /* a pass has told of it */
             add_entry(out, "", tc_json_string(item, "text"));
     }
     if (tc_json_integer(validators, "changes_total") > 0 || !tc_json_true(validators, "equal") ||
         json_array_size(json_object_get(validators, "absent")) > 0)
         add_entry(out, "voting power: ", tc_json_string(validators, "text"));
-    json_array_foreach(json_object_get(suspects, "named"), i, item)
-    {
+    TC_JSON_EACH (item, json_object_get(suspects, "named")) {
         const unsigned replica = (unsigned)tc_json_integer(item, "replica");
         const bool is_traitor = tc_json_has_node(json_object_get(result, "traitors"), replica);
         tc_buf_format(tc_summary_entry(out), "replica %u%s looks suspicious: %s", replica,

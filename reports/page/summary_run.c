@@ -124,11 +124,8 @@ static void add_named_sentence(struct tc_buf *out, const json_t *result, const c
 /* What had happened to the replicas' disks and programs before the finding. */
 static void add_incidents(struct tc_summary *summary, const json_t *result)
 {
-    const json_t *line;
-    size_t i;
     add_named_sentence(&summary->happened, result, tc_json_string(json_object_get(result, "first"), "disk"));
-    json_array_foreach(json_object_get(result, "story"), i, line)
-    {
+    TC_JSON_EACH (line, json_object_get(result, "story")) {
         if (!tc_json_is(line, "role", "programs"))
             continue;
         add_named_sentence(&summary->happened, result, tc_json_string(line, "text"));
@@ -138,9 +135,7 @@ static void add_incidents(struct tc_summary *summary, const json_t *result)
 
 static void add_missed(struct tc_buf *out, const json_t *result)
 {
-    const json_t *thresholds = json_object_get(result, "thresholds");
-    for (size_t i = 0; i < json_array_size(thresholds); i++) {
-        const json_t *threshold = json_array_get(thresholds, i);
+    TC_JSON_EACH (threshold, json_object_get(result, "thresholds")) {
         if (!tc_json_is_missed(threshold))
             continue;
         tc_buf_format(tc_summary_entry(out), "The threshold %s %s was missed: ", tc_json_string(threshold, "metric"),
@@ -153,9 +148,7 @@ static void add_missed(struct tc_buf *out, const json_t *result)
 /* For a run that was stopped, which has no list of its findings. */
 static void add_other_failures(struct tc_buf *out, const json_t *result, const json_t *first)
 {
-    const json_t *oracles = json_object_get(result, "oracles");
-    for (size_t i = 0; i < json_array_size(oracles); i++) {
-        const json_t *oracle = json_array_get(oracles, i);
+    TC_JSON_EACH (oracle, json_object_get(result, "oracles")) {
         const json_t *finding = json_array_get(json_object_get(oracle, "findings"), 0);
         if (finding && tc_json_is(oracle, "status", "violated") &&
             !tc_json_is(oracle, "name", tc_json_string(first, "oracle")))
@@ -191,11 +184,9 @@ static const json_t *find_waiter(const json_t *result)
         return json_array_get(waiting, 0);
     if (tc_json_is(first, "cause", "not-joining") || tc_json_is(first, "cause", "never-decided"))
         return NULL;
-    for (size_t i = 0; i < json_array_size(waiting); i++) {
-        const json_t *entry = json_array_get(waiting, i);
+    TC_JSON_EACH (entry, waiting)
         if (tc_json_has_node(json_object_get(first, "suspects"), (uint32_t)tc_json_integer(entry, "replica")))
             return entry;
-    }
     return NULL;
 }
 
@@ -282,15 +273,12 @@ static void describe_thresholds(struct tc_summary *summary, const json_t *result
 static const json_t *choose_open_claim(const json_t *result)
 {
     const json_t *claim = tc_page_find(result, "claims", "safety");
-    size_t i;
     if (tc_claim_is_open(claim) && (tc_json_is(claim, "cause", "unread") || tc_json_is(claim, "cause", "identity")) &&
         !tc_claim_is_open(tc_page_find(result, "claims", "run")))
         return claim;
-    json_array_foreach(json_object_get(result, "claims"), i, claim)
-    {
-        if (tc_claim_is_open(claim))
-            return claim;
-    }
+    TC_JSON_EACH (other, json_object_get(result, "claims"))
+        if (tc_claim_is_open(other))
+            return other;
     return NULL;
 }
 
@@ -318,13 +306,10 @@ static void describe_open(struct tc_summary *summary, const json_t *result, cons
                                     "demonstrated nor refuted this claim.");
     }
     tc_buf_add(&summary->check, advice->cure);
-    const json_t *claims = json_object_get(result, "claims");
-    for (size_t i = 0; i < json_array_size(claims); i++) {
-        const json_t *claim = json_array_get(claims, i);
+    TC_JSON_EACH (claim, json_object_get(result, "claims"))
         if (tc_claim_is_open(claim) && claim != open)
             tc_buf_format(tc_summary_entry(&summary->also), "%s: %s", tc_json_string(claim, "name"),
                           tc_json_string(claim, "text"));
-    }
 }
 
 static void describe_inconclusive(struct tc_summary *summary, const json_t *result)
@@ -349,9 +334,9 @@ static bool is_shown(const json_t *result, const char *claim)
 
 static void add_pass_headline(struct tc_buf *out, const json_t *result)
 {
-    const json_t *claim;
-    size_t i, waived = 0;
-    json_array_foreach(json_object_get(result, "claims"), i, claim) waived += tc_json_true(claim, "waived");
+    size_t waived = 0;
+    TC_JSON_EACH (claim, json_object_get(result, "claims"))
+        waived += tc_json_true(claim, "waived");
     if (json_array_size(json_object_get(result, "oracles")) == 0) {
         tc_buf_add(out, "the run ended without an error, but no oracle was enabled");
         return;
@@ -375,21 +360,17 @@ static void add_only_disk_change(struct tc_buf *out, const json_t *result)
 
 static void add_refusals(struct tc_buf *out, const json_t *result)
 {
-    const json_t *excuses = json_object_get(result, "excuses");
-    for (size_t i = 0; i < json_array_size(excuses); i++) {
-        const json_t *excuse = json_array_get(excuses, i);
+    TC_JSON_EACH (excuse, json_object_get(result, "excuses"))
         if (*tc_json_string(excuse, "error"))
             add_sentence(out, "replica %u refused to start, as it may: \"%s\"",
                          (unsigned)tc_json_integer(excuse, "replica"), tc_json_string(excuse, "error"));
-    }
 }
 
 static void describe_pass(struct tc_summary *summary, const json_t *result)
 {
-    const json_t *agreement = tc_page_find(result, "oracles", "agreement"), *oracle;
+    const json_t *agreement = tc_page_find(result, "oracles", "agreement");
     struct tc_buf count = {0}, *out = &summary->happened;
     char nodes[NODES_BYTES];
-    size_t i;
     add_pass_headline(&summary->headline, result);
     if (is_shown(result, TC_STEPS_KEY) && tc_steps_list(result))
         add_sentence(out, "the script completed all its steps");
@@ -411,8 +392,7 @@ static void describe_pass(struct tc_summary *summary, const json_t *result)
     if (is_shown(result, "progress"))
         add_sentence(out, "the cluster made progress%s",
                      is_none_behind ? ", and no correct replica stayed behind" : "");
-    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
-    {
+    TC_JSON_EACH (oracle, json_object_get(result, "oracles")) {
         const json_t *suspects = json_object_get(json_array_get(json_object_get(oracle, "findings"), 0), "suspects");
         if (tc_json_is(oracle, "status", "caught") && json_array_size(suspects) > 0)
             add_sentence(out, "the oracle %s caught %s", tc_json_string(oracle, "name"),
@@ -466,7 +446,6 @@ void tc_summary_of_run(struct tc_summary *summary, const json_t *result)
                                     &summary->untested, &summary->notes,    &summary->nearest};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         apply_names(texts[i], tc_names_of(result));
-    for (size_t i = 0; i < json_array_size(repeat); i++)
-        tc_buf_escape(tc_summary_entry(&summary->repeat), TC_ESCAPE_TERMINAL,
-                      json_string_value(json_array_get(repeat, i)));
+    TC_JSON_EACH (item, repeat)
+        tc_buf_escape(tc_summary_entry(&summary->repeat), TC_ESCAPE_TERMINAL, json_string_value(item));
 }

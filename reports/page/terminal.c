@@ -11,8 +11,7 @@
 /* Whether no oracle judged anything. */
 static bool has_nothing_judged(const json_t *list)
 {
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *oracle = json_array_get(list, i);
+    TC_JSON_EACH (oracle, list) {
         /* That no process has crashed yet says nothing. */
         const bool is_empty = tc_json_is(oracle, "name", "crashes") && tc_json_is(oracle, "status", "holds");
         if (!is_empty && !tc_json_is(oracle, "status", "not judged") && tc_json_integer(oracle, "compared") > 0)
@@ -23,8 +22,8 @@ static bool has_nothing_judged(const json_t *list)
 
 static void add_each(struct tc_doc *pairs, const char *label, const json_t *texts)
 {
-    for (size_t i = 0; i < json_array_size(texts); i++)
-        tc_doc_pair(pairs, label, json_string_value(json_array_get(texts, i)));
+    TC_JSON_EACH (text, texts)
+        tc_doc_pair(pairs, label, json_string_value(text));
 }
 
 static void add_repeat_block(struct tc_doc *pairs, const json_t *result)
@@ -100,9 +99,7 @@ static void add_pass(struct tc_doc *line, const json_t *result)
 {
     const char *before = " with waivers: ";
     tc_doc_add(line, TC_DOC_STRONG, "PASS")->tone = TC_TONE_GOOD;
-    const json_t *claims = json_object_get(result, "claims");
-    for (size_t i = 0; i < json_array_size(claims); i++) {
-        const json_t *claim = json_array_get(claims, i);
+    TC_JSON_EACH (claim, json_object_get(result, "claims")) {
         if (!tc_json_true(claim, "waived"))
             continue;
         tc_doc_format(line, "%s%s", before, tc_json_string(claim, "name"));

@@ -140,17 +140,12 @@ static void read_log(const char *dir, uint32_t node, uint64_t end_ns, struct sha
 
 static bool has_fallen_behind(const json_t *result, const json_t *row)
 {
-    const json_t *oracle, *finding;
-    size_t i, k;
-    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
-    {
+    TC_JSON_EACH (oracle, json_object_get(result, "oracles")) {
         if (!tc_json_is(oracle, "name", "replica-progress"))
             continue;
-        json_array_foreach(json_object_get(oracle, "findings"), k, finding)
-        {
+        TC_JSON_EACH (finding, json_object_get(oracle, "findings"))
             if (json_equal(json_array_get(json_object_get(finding, "suspects"), 0), json_object_get(row, "replica")))
                 return true;
-        }
     }
     return false;
 }
@@ -176,14 +171,13 @@ void tc_health_quote_logs(json_t *result, const char *dir)
     const uint64_t end_ns = find_end_ns(result);
     struct shapes usual = {0};
     size_t quoted = 0;
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        json_t *row = json_array_get(rows, i);
+    TC_JSON_EACH (row, rows) {
         struct quote quote = {0};
         if (quoted == QUOTED_MAX || !is_sick(result, row))
             continue;
         if (quoted++ == 0)
             read_usual_errors(result, rows, dir, &usual);
-        read_log(dir, (uint32_t)i, end_ns, &usual, &quote);
+        read_log(dir, (uint32_t)row_at, end_ns, &usual, &quote);
         if (quote.error[0])
             tc_json_set(row, "last_error", tc_json_text(quote.error));
         else if (quote.line[0] && has_fallen_behind(result, row))

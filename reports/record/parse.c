@@ -65,12 +65,9 @@ static const char *find_wrong(const json_t *object, const char **expected)
 const char *tc_record_wrong(const json_t *line, const char **expected)
 {
     const char *wrong = find_wrong(line, expected);
-    const json_t *ops = json_object_get(line, "ops");
-    for (size_t i = 0; i < json_array_size(ops); i++) {
-        const json_t *operation = json_array_get(ops, i);
+    TC_JSON_EACH (operation, json_object_get(line, "ops"))
         if (!wrong)
             wrong = find_wrong(operation, expected);
-    }
     if (!wrong && !json_object_get(line, "t"))
         *expected = "a number";
     return wrong || json_object_get(line, "t") ? wrong : "t";
@@ -106,10 +103,9 @@ static struct tc_slice parse_bytes(const json_t *line, const char *name, struct 
 
 static void parse_nodes(const json_t *line, const char *name, struct tc_nodeset *set)
 {
-    const json_t *list = json_object_get(line, name);
-    for (size_t i = 0; i < json_array_size(list); i++) {
+    TC_JSON_EACH (item, json_object_get(line, name)) {
         uint64_t node;
-        if (read_uint(json_array_get(list, i), &node) && node < TC_NODES_MAX)
+        if (read_uint(item, &node) && node < TC_NODES_MAX)
             tc_nodeset_add(set, (uint32_t)node);
     }
 }

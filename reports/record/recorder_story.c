@@ -37,9 +37,7 @@ void tc_recorder_note_halt(struct tc_recorder *r, bool is_violation)
 /* Whether the run ends without having shown that the cluster and each replica make progress. */
 static bool lacks_progress(const json_t *result)
 {
-    const json_t *claims = json_object_get(result, "claims");
-    for (size_t i = 0; i < json_array_size(claims); i++) {
-        const json_t *claim = json_array_get(claims, i);
+    TC_JSON_EACH (claim, json_object_get(result, "claims")) {
         const char *name = tc_json_string(claim, "name");
         if ((strcmp(name, "progress") == 0 || strcmp(name, "replicas") == 0) &&
             !tc_json_is(claim, "outcome", "shown") && !tc_json_true(claim, "waived"))

@@ -117,8 +117,8 @@ struct tc_doc *tc_view_add_facts(struct tc_doc *parent, const struct tc_view *vi
     add_file(pairs, view, "report", tc_json_string(run, "directory"), "/report.html");
     add_file(pairs, view, "attack", tc_json_string(run, "attack"), "");
     tc_doc_repeat(parent, pairs, "repeat", tc_json_string(run, "repeat"));
-    for (size_t i = 0; i < json_array_size(commands); i++)
-        tc_doc_repeat(parent, pairs, "or", json_string_value(json_array_get(commands, i)));
+    TC_JSON_EACH (command, commands)
+        tc_doc_repeat(parent, pairs, "or", json_string_value(command));
     return pairs;
 }
 
@@ -158,7 +158,7 @@ struct tc_doc *tc_view_explain(struct tc_doc *parent, const struct tc_view *view
 
 struct tc_doc *tc_view_explain_test(struct tc_doc *parent, const struct tc_view *view, const json_t *test)
 {
-    const json_t *run = tc_row_decisive(view->result, test), *remarks = json_object_get(test, "remarks");
+    const json_t *run = tc_row_decisive(view->result, test);
     struct tc_doc *terminal = tc_doc_only(parent, TC_TERMINAL);
     tc_doc_text(tc_view_begin_line(terminal, tc_row_tone(test), tc_json_string(test, "verdict")),
                 tc_json_string(test, "name"));
@@ -168,8 +168,7 @@ struct tc_doc *tc_view_explain_test(struct tc_doc *parent, const struct tc_view 
     struct tc_doc *section = tc_view_explain(parent, view, tc_json_string(test, "name"), run ? run : test);
     pairs = tc_doc_pairs(section, LABEL_WIDTH);
     pairs->indent = 4;
-    for (size_t i = 0; i < json_array_size(remarks); i++) {
-        const json_t *remark = json_array_get(remarks, i);
+    TC_JSON_EACH (remark, json_object_get(test, "remarks")) {
         const char *kind = tc_json_string(remark, "kind");
         if (tc_remark_is_reason(remark))
             tc_doc_pair_as(pairs, kind, strcmp(kind, TC_REMARK_OPEN) == 0 ? "Inconclusive" : "Failed",
@@ -186,8 +185,7 @@ static void add_runs(struct tc_doc *cell, const struct tc_view *view, const json
 {
     struct tc_doc *fold = tc_doc_add(cell, TC_DOC_FOLD, NULL);
     tc_buf_counted(tc_doc_buf(tc_doc_title(fold)), json_array_size(runs), "run");
-    for (size_t i = 0; i < json_array_size(runs); i++) {
-        const json_t *run = json_array_get(runs, i);
+    TC_JSON_EACH (run, runs) {
         struct tc_doc *line = tc_doc_add(fold, TC_DOC_PARAGRAPH, NULL);
         add_status(line, run);
         tc_doc_format(line, " seed %s%s ", tc_json_string(run, "seed"),
@@ -231,8 +229,8 @@ void tc_view_add_tests(struct tc_doc *root, const struct tc_view *view, const ch
     section->formats = TC_PAGE;
     tc_doc_page_lead(section, lead);
     struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
-    for (size_t i = 0; i < json_array_size(view->tests); i++)
-        add_row(table, view, json_array_get(view->tests, i));
+    TC_JSON_EACH (test, view->tests)
+        add_row(table, view, test);
 }
 
 /* ---- the whole ---- */

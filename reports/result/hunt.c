@@ -134,9 +134,9 @@ static void add_gap(const char *lead, struct tc_buf *text, struct tc_buf *out)
 static void add_unreached(const char *lead, const json_t *items, struct tc_buf *out)
 {
     struct tc_buf names = {0};
-    for (size_t i = 0; i < json_array_size(items); i++)
-        if (get_count(json_array_get(items, i), "runs") == 0)
-            tc_buf_format(&names, "%s%s", names.len ? ", " : "", tc_json_string(json_array_get(items, i), "name"));
+    TC_JSON_EACH (item, items)
+        if (get_count(item, "runs") == 0)
+            tc_buf_format(&names, "%s%s", names.len ? ", " : "", tc_json_string(item, "name"));
     add_gap(lead, &names, out);
 }
 
@@ -145,8 +145,7 @@ static void add_strategy_gaps(const json_t *strategies, struct tc_buf *out)
 {
     json_auto_t *lacks = json_object();
     struct tc_buf text = {0};
-    for (size_t i = 0; i < json_array_size(strategies); i++) {
-        const json_t *strategy = json_array_get(strategies, i);
+    TC_JSON_EACH (strategy, strategies) {
         if (*tc_json_string(strategy, "cannot"))
             tc_buf_format(&text, "%s can do nothing here: %s", tc_json_string(strategy, "name"),
                           tc_json_string(strategy, "cannot"));
@@ -202,12 +201,11 @@ static void list_tests(struct tc_view *view)
 
 static void add_no_finding(const json_t *result, struct tc_summary *s)
 {
-    const json_t *strategies = json_object_get(result, "strategies");
     const struct doubt doubt = find_doubt(result);
     json_auto_t *used = json_object();
-    for (size_t i = 0; i < json_array_size(strategies); i++)
-        if (get_count(json_array_get(strategies, i), "runs") > 0)
-            tc_set_add(used, tc_json_string(json_array_get(strategies, i), "name"), NULL);
+    TC_JSON_EACH (strategy, json_object_get(result, "strategies"))
+        if (get_count(strategy, "runs") > 0)
+            tc_set_add(used, tc_json_string(strategy, "name"), NULL);
     tc_buf_add(&s->happened, "The hunt made ");
     tc_buf_counted(&s->happened, get_total(result, "runs"), "run");
     if (json_object_size(used) > 0)
@@ -260,7 +258,6 @@ static void add_code(const json_t *code, struct tc_buf *out)
 
 static void summarise(const json_t *result, const char *dir, struct tc_summary *s)
 {
-    const json_t *slowest = json_object_get(result, "slowest");
     const char *error = tc_json_string(result, "error");
     const bool is_cut = tc_json_true(result, "interrupted") || (!tc_json_true(result, "complete") && !*error);
     const struct tc_found *gravest = tc_summary_lead(s);
@@ -285,8 +282,8 @@ static void summarise(const json_t *result, const char *dir, struct tc_summary *
               " failed as expected, with more faulty replicas than the protocol tolerates.", &s->notes);
     add_count(get_count(result, "violations_lost"), "more run",
               " failed with findings that the hunt had no room to keep.", &s->notes);
-    for (size_t i = 0; i < json_array_size(slowest); i++)
-        times = fmax(times, tc_json_number(json_array_get(slowest, i), "times"));
+    TC_JSON_EACH (item, json_object_get(result, "slowest"))
+        times = fmax(times, tc_json_number(item, "times"));
     if (times > 0)
         tc_buf_format(tc_summary_entry(&s->notes),
                       "A traitor made the cluster up to %.1f times slower. The report says how.", times);
@@ -334,10 +331,9 @@ static void add_plot(struct tc_doc *parent, const json_t *points)
         tc_buf_format(out, "<text x=\"%.1f\" y=\"%.0f\" text-anchor=\"middle\">%.0f</text>",
                       scale_value(i * run_step, runs, LEFT, RIGHT), BOTTOM + 19, i * run_step);
     tc_buf_format(out, "<path d=\"M%.0f %.0f", LEFT, BOTTOM);
-    for (size_t i = 0; i < json_array_size(points); i++)
-        tc_buf_format(out, "L%.1f %.1f",
-                      scale_value(tc_json_number(json_array_get(points, i), "runs"), runs, LEFT, RIGHT),
-                      scale_value(tc_json_number(json_array_get(points, i), "states"), most, BOTTOM, TOP));
+    TC_JSON_EACH (point, points)
+        tc_buf_format(out, "L%.1f %.1f", scale_value(tc_json_number(point, "runs"), runs, LEFT, RIGHT),
+                      scale_value(tc_json_number(point, "states"), most, BOTTOM, TOP));
     tc_buf_add(out, "\"/></svg>");
 }
 
@@ -348,10 +344,10 @@ static void add_items(struct tc_doc *parent, const json_t *result, const char *k
     struct tc_doc *group = tc_doc_add(parent, TC_DOC_GROUP, NULL);
     tc_doc_add(group, TC_DOC_HEADING, json_array_size(items) > 0 ? title : NULL);
     struct tc_doc *list = tc_doc_styled(group, TC_DOC_LIST, "names", NULL);
-    for (size_t i = 0; i < json_array_size(items); i++) {
-        const uint64_t runs = get_count(json_array_get(items, i), "runs");
+    TC_JSON_EACH (entry, items) {
+        const uint64_t runs = get_count(entry, "runs");
         struct tc_doc *item = tc_doc_add(list, TC_DOC_ITEM, NULL);
-        tc_doc_add(item, TC_DOC_CODE, tc_json_string(json_array_get(items, i), "name"));
+        tc_doc_add(item, TC_DOC_CODE, tc_json_string(entry, "name"));
         if (runs == 0)
             tc_doc_status(item, TC_TONE_WARN, "never");
         else
@@ -384,7 +380,7 @@ static void add_reach(struct tc_doc *root, const json_t *result)
 
 static void add_strategy(struct tc_doc *table, const json_t *result, const json_t *strategy)
 {
-    const json_t *violations = json_object_get(result, "violations"), *first = NULL;
+    const json_t *first = NULL;
     const double busy = tc_json_number(strategy, "busy_ns") / (tc_hunt_has_processes(result) ? 3600e9 : 1e9);
     const double rate = busy > 0 ? tc_json_number(strategy, "runs") / busy : -1;
     struct tc_doc *row = tc_doc_row(table);
@@ -394,9 +390,8 @@ static void add_strategy(struct tc_doc *table, const json_t *result, const json_
     tc_page_cell_count(row, strategy, "bitten");
     tc_page_cell_count(row, strategy, "inconclusive");
     tc_page_cell_count(row, strategy, "violated");
-    for (size_t i = 0; i < json_array_size(violations); i++) {
-        const json_t *own = json_object_get(json_object_get(json_array_get(violations, i), "strategies"),
-                                            tc_json_string(strategy, "name"));
+    TC_JSON_EACH (violation, json_object_get(result, "violations")) {
+        const json_t *own = json_object_get(json_object_get(violation, "strategies"), tc_json_string(strategy, "name"));
         first = tc_json_ns(own, "first_run") < tc_json_ns(first, "first_run") ? own : first;
     }
     if (first)
@@ -408,7 +403,7 @@ static void add_strategy(struct tc_doc *table, const json_t *result, const json_
 
 static void add_strategies(struct tc_doc *root, const json_t *result)
 {
-    const json_t *strategies = json_object_get(result, "strategies"), *slowest = json_object_get(result, "slowest");
+    const json_t *slowest = json_object_get(result, "slowest");
     const bool is_hourly = tc_hunt_has_processes(result);
     const struct tc_column columns[] = {
         {.name = "strategy", .width = 14},
@@ -425,16 +420,14 @@ static void add_strategies(struct tc_doc *root, const json_t *result)
     struct tc_doc *section = tc_doc_section(root, "strategies", "Strategies");
     tc_hunt_add_effort(result, tc_doc_buf(tc_doc_page_lead(section, NULL)));
     struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
-    for (size_t i = 0; i < json_array_size(strategies); i++)
-        add_strategy(table, result, json_array_get(strategies, i));
+    TC_JSON_EACH (strategy, json_object_get(result, "strategies"))
+        add_strategy(table, result, strategy);
     struct tc_doc *pairs = tc_doc_pairs(section, strlen("slowest "));
     /* Each round adds the slowest actions on one type of the traitor's messages to those of the rounds before. */
-    for (size_t i = 0; i < json_array_size(slowest); i++) {
-        const json_t *slow = json_array_get(slowest, i);
-        tc_doc_format(tc_doc_pair(pairs, i == 0 ? "slowest" : NULL, NULL), "round %lld %8.1f times slower   %s",
+    TC_JSON_EACH (slow, slowest)
+        tc_doc_format(tc_doc_pair(pairs, slow_at == 0 ? "slowest" : NULL, NULL), "round %lld %8.1f times slower   %s",
                       (long long)tc_json_integer(slow, "round"), tc_json_number(slow, "times"),
                       tc_json_string(slow, "action"));
-    }
     if (!*tc_json_string(result, "corpus"))
         return;
     struct tc_doc *corpus = tc_doc_pair(pairs, "corpus", NULL);
@@ -444,13 +437,12 @@ static void add_strategies(struct tc_doc *root, const json_t *result)
 
 static void add_sections(struct tc_doc *root, const struct tc_view *view)
 {
-    const json_t *violations = json_object_get(view->result, "violations");
     const json_t *lead = find_lead(view->result, &view->summary);
     if (lead)
         tc_violation_add_section(root, view, lead);
-    for (size_t i = 0; i < json_array_size(violations); i++)
-        if (json_array_get(violations, i) != lead)
-            tc_violation_add_section(root, view, json_array_get(violations, i));
+    TC_JSON_EACH (violation, json_object_get(view->result, "violations"))
+        if (violation != lead)
+            tc_violation_add_section(root, view, violation);
     add_reach(root, view->result);
     add_strategies(root, view->result);
 }

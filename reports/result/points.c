@@ -26,13 +26,10 @@ bool tc_sweep_is_worse(const json_t *run, const json_t *other)
 
 const json_t *tc_sweep_worst_run(const json_t *point)
 {
-    const json_t *run, *worst = NULL;
-    size_t i;
-    json_array_foreach(json_object_get(point, "runs"), i, run)
-    {
+    const json_t *worst = NULL;
+    TC_JSON_EACH (run, json_object_get(point, "runs"))
         if (!worst || tc_sweep_is_worse(run, worst))
             worst = run;
-    }
     return worst;
 }
 
@@ -62,10 +59,9 @@ void tc_sweep_add_value(const json_t *value, const char *unit, struct tc_buf *ou
 void tc_sweep_add_point(const json_t *result, const json_t *point, struct tc_buf *out)
 {
     const json_t *variables = json_object_get(result, "variables");
-    for (size_t i = 0; i < json_array_size(variables); i++) {
-        const json_t *variable = json_array_get(variables, i);
+    TC_JSON_EACH (variable, variables) {
         const char *name = tc_json_string(variable, "name");
-        tc_buf_format(out, "%s%s=", i ? ", " : "", name);
+        tc_buf_format(out, "%s%s=", variable_at ? ", " : "", name);
         tc_sweep_add_value(json_object_get(json_object_get(point, "values"), name), tc_json_string(variable, "unit"),
                            out);
     }
@@ -111,9 +107,8 @@ void tc_sweep_add_question(const json_t *result, struct tc_buf *out)
     tc_buf_add(out, ", in steps of ");
     tc_sweep_add_value(json_object_get(bisect, "precision"), unit, out);
     tc_buf_add(out, json_array_size(holds) ? ", with " : ", with which the run passes");
-    for (size_t i = 0; i < json_array_size(holds); i++) {
-        const json_t *condition = json_array_get(holds, i);
-        tc_buf_add(out, i ? " and " : "");
+    TC_JSON_EACH (condition, holds) {
+        tc_buf_add(out, condition_at ? " and " : "");
         tc_sweep_add_value(condition, "", out);
     }
 }
@@ -121,9 +116,7 @@ void tc_sweep_add_question(const json_t *result, struct tc_buf *out)
 void tc_sweep_add_legend(const json_t *result, struct tc_buf *out)
 {
     bool has_unknown = false, has_bound = false, has_end = false;
-    const json_t *points = json_object_get(result, "points");
-    for (size_t i = 0; i < json_array_size(points); i++) {
-        const json_t *point = json_array_get(points, i);
+    TC_JSON_EACH (point, json_object_get(result, "points")) {
         const char *label;
         const json_t *item;
         json_object_foreach(json_object_get(point, "measures"), label, item)
@@ -169,24 +162,19 @@ static bool count_note(json_t *notes, const json_t *run, size_t index, size_t po
 
 void tc_sweep_add_notes(const json_t *result, struct tc_buf *out)
 {
-    const json_t *points = json_object_get(result, "points"), *point, *run, *note;
+    const json_t *points = json_object_get(result, "points");
     json_auto_t *notes = json_object();
-    size_t i, k, m, runs = 0;
+    size_t runs = 0;
     bool has_more = false;
-    const char *key;
-    json_array_foreach(points, i, point)
-    {
-        json_array_foreach(json_object_get(point, "runs"), k, run)
-        {
+    TC_JSON_EACH (point, points) {
+        TC_JSON_EACH (run, json_object_get(point, "runs")) {
             runs++;
-            json_array_foreach(json_object_get(run, "notes"), m, note)
-            {
-                has_more |= !count_note(notes, run, m, i);
-            }
+            TC_JSON_EACH (note, json_object_get(run, "notes"))
+                has_more |= !count_note(notes, run, note_at, point_at);
         }
     }
-    json_object_foreach(notes, key, note)
-    {
+    TC_JSON_KEYS (key, notes) {
+        const json_t *note = json_object_get(notes, key);
         TC_AUTO(tc_buf) line = {0};
         tc_buf_add(&line, tc_json_string(note, "text"));
         if ((size_t)tc_json_integer(note, "runs") < runs && tc_json_integer(note, "kind") != TC_NOTE_SIGNATURE_MODEL) {

@@ -37,11 +37,9 @@ json_t *tc_remark_add(json_t **remarks, const char *kind, const char *name, cons
     va_start(arguments, format);
     tc_buf_vformat(&text, format, arguments);
     va_end(arguments);
-    for (size_t i = 0; i < json_array_size(*remarks); i++) {
-        const json_t *old = json_array_get(*remarks, i);
+    TC_JSON_EACH (old, *remarks)
         if (tc_json_is(old, "kind", kind) && tc_json_is(old, name ? "name" : "text", name ? name : tc_buf_get(&text)))
             return NULL;
-    }
     if (!*remarks)
         *remarks = json_array();
     json_t *remark = json_pack("{so so* so}", "kind", tc_json_text(kind), "name", name ? tc_json_text(name) : NULL,
@@ -64,24 +62,23 @@ bool tc_remark_is_reason(const json_t *remark)
 /* `owner` is the test that has the remarks; NULL for those of the whole result. */
 static void collect_texts(json_t *texts, const char *kind, const json_t *remarks, const json_t *owner)
 {
-    for (size_t i = 0; i < json_array_size(remarks); i++)
-        if (tc_json_is(json_array_get(remarks, i), "kind", kind))
-            tc_set_add(texts, tc_json_string(json_array_get(remarks, i), "text"), owner);
+    TC_JSON_EACH (remark, remarks)
+        if (tc_json_is(remark, "kind", kind))
+            tc_set_add(texts, tc_json_string(remark, "text"), owner);
 }
 
 static void add_groups(const struct tc_view *view, const char *kind, size_t shown, json_t *groups)
 {
     json_auto_t *texts = json_object();
-    for (size_t i = 0; i < json_array_size(view->tests); i++)
-        collect_texts(texts, kind, json_object_get(json_array_get(view->tests, i), "remarks"),
-                      json_array_get(view->tests, i));
+    TC_JSON_EACH (test, view->tests)
+        collect_texts(texts, kind, json_object_get(test, "remarks"), test);
     collect_texts(texts, kind, view->remarks, NULL);
     for (void *at = json_object_iter(texts); at; at = json_object_iter_next(texts, at)) {
         const json_t *owners = json_object_iter_value(at);
         json_auto_t *names = json_object();
         struct tc_buf cases = {0};
-        for (size_t i = 0; i < json_array_size(owners); i++)
-            tc_set_add(names, tc_json_string(json_array_get(owners, i), "name"), NULL);
+        TC_JSON_EACH (owner, owners)
+            tc_set_add(names, tc_json_string(owner, "name"), NULL);
         if (json_array_size(owners) > 1 && json_array_size(owners) == json_array_size(view->tests))
             tc_buf_add(&cases, "all cases");
         else
@@ -175,10 +172,9 @@ void tc_view_add_remarks(struct tc_doc *root, const struct tc_view *view, const 
     struct tc_doc *section = tc_doc_section(root, "remarks", "What ran, and what was left out");
     struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
     table->headless = TC_TERMINAL;
-    for (size_t i = 0; i < json_array_size(gaps); i++)
-        add_gap(add_row(table, TC_REMARK_GAP), json_array_get(gaps, i));
-    for (size_t i = 0; i < json_array_size(groups); i++) {
-        const json_t *group = json_array_get(groups, i);
+    TC_JSON_EACH (gap, gaps)
+        add_gap(add_row(table, TC_REMARK_GAP), gap);
+    TC_JSON_EACH (group, groups) {
         struct tc_doc *cell = add_row(table, tc_json_string(group, "kind"));
         tc_doc_text(cell, tc_json_string(group, "text"));
         if (*tc_json_string(group, "cases"))

@@ -101,13 +101,12 @@ void tc_result_store_summary(json_t *run, const struct tc_summary *s)
 static struct tc_view open_view(const json_t *result, const char *dir)
 {
     struct tc_view view = {.kind = find_kind(result), .result = result, .dir = dir, .tests = json_array()};
-    const json_t *notes = json_object_get(result, "notes");
     assert(view.kind);
     tc_result_summarise(result, dir, &view.summary);
     view.kind->list_tests(&view);
-    for (size_t i = 0; i < json_array_size(notes); i++)
-        if (json_is_string(json_array_get(notes, i)))
-            tc_remark_add(&view.remarks, TC_REMARK_NOTE, NULL, "%s", json_string_value(json_array_get(notes, i)));
+    TC_JSON_EACH (note, json_object_get(result, "notes"))
+        if (json_is_string(note))
+            tc_remark_add(&view.remarks, TC_REMARK_NOTE, NULL, "%s", json_string_value(note));
     return view;
 }
 
@@ -211,9 +210,7 @@ void tc_result_show_ci(const json_t *result, const char *dir)
 
 static void add_reasons(json_t **remarks, const json_t *test)
 {
-    const json_t *runs = json_object_get(test, "results");
-    for (size_t i = 0; i < json_array_size(runs); i++) {
-        const json_t *run = json_array_get(runs, i);
+    TC_JSON_EACH (run, json_object_get(test, "results")) {
         const char *cause = tc_json_string(json_object_get(run, "facts"), "cause");
         const char *kind = tc_row_outcome(run) == TC_SUMMARY_FAILED ? TC_REMARK_BROKEN : TC_REMARK_OPEN;
         TC_AUTO(tc_buf) text = {0};

@@ -10,12 +10,10 @@
 
 static void summarise(const json_t *result, const char *dir, struct tc_summary *s)
 {
-    const json_t *points = json_object_get(result, "points"), *worst = NULL;
-    for (size_t i = 0; i < json_array_size(points); i++) {
-        const json_t *point = json_array_get(points, i);
+    const json_t *worst = NULL;
+    TC_JSON_EACH (point, json_object_get(result, "points"))
         if (tc_json_true(point, "fails") && (!worst || tc_sweep_is_worse(point, worst)))
             worst = point;
-    }
     tc_buf_format(&s->headline, "the sweep has %s", tc_json_string(result, "sentence"));
     tc_buf_add(&s->notes, tc_json_string(result, "error"));
     if (!worst)
@@ -59,15 +57,13 @@ static json_t *describe_run(const struct tc_view *view, const json_t *stored)
 
 static void list_tests(struct tc_view *view)
 {
-    const json_t *points = json_object_get(view->result, "points");
     struct tc_buf notes = {0};
-    for (size_t i = 0; i < json_array_size(points); i++) {
-        const json_t *runs = json_object_get(json_array_get(points, i), "runs");
+    TC_JSON_EACH (point, json_object_get(view->result, "points")) {
         TC_AUTO(tc_buf) name = {0};
-        tc_sweep_add_point(view->result, json_array_get(points, i), &name);
+        tc_sweep_add_point(view->result, point, &name);
         json_t *test = tc_row_add(view, "%s", tc_buf_get(&name));
-        for (size_t k = 0; k < json_array_size(runs); k++)
-            tc_row_add_run(test, describe_run(view, json_array_get(runs, k)));
+        TC_JSON_EACH (run, json_object_get(point, "runs"))
+            tc_row_add_run(test, describe_run(view, run));
     }
     tc_sweep_add_notes(view->result, &notes);
     tc_remark_add_lines(&view->remarks, TC_REMARK_NOTE, &notes);
@@ -92,23 +88,22 @@ static void add_plots(struct tc_doc *root, const struct tc_view *view)
                          ? "A point is the median over the seeds; its bars reach from the least to the greatest value."
                          : "Each point has one seed; with --seeds, bars show how much depends on chance.");
     struct tc_doc *pictures = tc_doc_styled(section, TC_DOC_GROUP, "pictures", NULL);
-    for (size_t i = 0; i < json_array_size(view->plots); i++)
-        tc_page_plot(pictures, view->dir, json_array_get(view->plots, i));
+    TC_JSON_EACH (plot, view->plots)
+        tc_page_plot(pictures, view->dir, plot);
 }
 
 /* The spread of a measure stands below its median on a page, and in a column of its own on a terminal. */
 static void add_point(struct tc_doc *row, const json_t *result, const json_t *point)
 {
-    const json_t *variables = json_object_get(result, "variables"), *measures = json_object_get(result, "measures");
-    for (size_t i = 0; i < json_array_size(variables); i++) {
-        const json_t *variable = json_array_get(variables, i);
+    const json_t *measures = json_object_get(result, "measures");
+    TC_JSON_EACH (variable, json_object_get(result, "variables")) {
         const json_t *value = json_object_get(json_object_get(point, "values"), tc_json_string(variable, "name"));
         tc_sweep_add_value(value, tc_json_string(variable, "unit"), tc_doc_buf(tc_doc_cell(row, NULL)));
     }
-    for (size_t i = 0; i < json_array_size(measures); i++) {
+    TC_JSON_EACH (measure, measures) {
         TC_AUTO(tc_buf) spread = {0};
         struct tc_doc *median = tc_doc_cell(row, NULL), *beside = tc_doc_cell(row, NULL);
-        tc_sweep_add_measure(point, json_array_get(measures, i), tc_doc_buf(median), &spread);
+        tc_sweep_add_measure(point, measure, tc_doc_buf(median), &spread);
         tc_doc_add(median, TC_DOC_SMALL, tc_buf_get(&spread))->formats = TC_PAGE;
         if (spread.len > 0)
             tc_doc_format(beside, "(%s)", tc_buf_get(&spread));
@@ -119,23 +114,23 @@ static void add_point(struct tc_doc *row, const json_t *result, const json_t *po
 
 static void add_table(struct tc_doc *section, const json_t *result)
 {
-    const json_t *variables = json_object_get(result, "variables"), *measures = json_object_get(result, "measures");
+    const json_t *measures = json_object_get(result, "measures");
     const json_t *points = json_object_get(result, "points");
     struct tc_column number = {.is_number = true, .width = TC_DOC_FIT, .gap = 1};
     struct tc_doc *table = tc_doc_table(tc_doc_styled(section, TC_DOC_GROUP, "wide", NULL), NULL, 0);
     table->indent = 1;
-    for (size_t i = 0; i < json_array_size(variables); i++) {
-        number.name = tc_json_string(json_array_get(variables, i), "name");
+    TC_JSON_EACH (variable, json_object_get(result, "variables")) {
+        number.name = tc_json_string(variable, "name");
         tc_doc_column(table, &number);
     }
-    for (size_t i = 0; i < json_array_size(measures); i++) {
-        number.name = tc_json_string(json_array_get(measures, i), "label");
+    TC_JSON_EACH (measure, measures) {
+        number.name = tc_json_string(measure, "label");
         tc_doc_column(table, &number);
         tc_doc_column(table, &(struct tc_column){.width = TC_DOC_FIT, .formats = TC_TERMINAL});
     }
     tc_doc_column(table, &(struct tc_column){.name = "verdict", .gap = 1});
-    for (size_t i = 0; i < json_array_size(points); i++)
-        add_point(tc_doc_row(table), result, json_array_get(points, i));
+    TC_JSON_EACH (point, points)
+        add_point(tc_doc_row(table), result, point);
 }
 
 static void add_sections(struct tc_doc *root, const struct tc_view *view)

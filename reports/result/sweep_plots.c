@@ -79,8 +79,7 @@ static bool is_in_panel(const struct picture *p, const json_t *point)
 
 static void open_axis(const struct picture *p, const char *name, struct axis *axis)
 {
-    const json_t *measure = tc_json_find(json_object_get(p->result, "measures"), "label", name), *item;
-    size_t i;
+    const json_t *measure = tc_json_find(json_object_get(p->result, "measures"), "label", name);
     *axis =
         (struct axis){.name = name,
                       .is_measure = measure,
@@ -88,12 +87,9 @@ static void open_axis(const struct picture *p, const char *name, struct axis *ax
                       .most = -INFINITY,
                       .scale = 1,
                       .about = measure ? measure : tc_json_find(json_object_get(p->result, "variables"), "name", name)};
-    json_array_foreach(json_object_get(axis->about, "values"), i, item)
-    {
+    TC_JSON_EACH (item, json_object_get(axis->about, "values"))
         axis->has_names |= !json_is_number(item);
-    }
-    json_array_foreach(json_object_get(p->result, "points"), i, item)
-    {
+    TC_JSON_EACH (item, json_object_get(p->result, "points")) {
         axis->least = fmin(axis->least, is_in_panel(p, item) ? get_coordinate(axis, item, "least") : (double)NAN);
         axis->most = fmax(axis->most, is_in_panel(p, item) ? get_coordinate(axis, item, "most") : (double)NAN);
     }
@@ -108,25 +104,23 @@ static void open_axis(const struct picture *p, const char *name, struct axis *ax
 /* Tics at the values of a variable, if they are few and far enough apart. */
 static void add_value_tics(const struct axis *axis, struct tc_buf *out)
 {
-    const json_t *values = json_object_get(axis->about, "values"), *value;
+    const json_t *values = json_object_get(axis->about, "values");
     const double width = axis->is_log ? log(axis->most / axis->least) : axis->most - axis->least;
-    size_t i;
-    for (i = 1; i < json_array_size(values) && !axis->has_names; i++) {
+    for (size_t i = 1; i < json_array_size(values) && !axis->has_names; i++) {
         const double a = json_number_value(json_array_get(values, i - 1)),
                      b = json_number_value(json_array_get(values, i));
         if (i >= TICS_MAX || fabs(axis->is_log ? log(b / a) : (b - a) * axis->scale) < width / 25)
             return;
     }
     tc_buf_add(out, "set xtics (");
-    json_array_foreach(values, i, value)
-    {
+    TC_JSON_EACH (value, values) {
         TC_AUTO(tc_buf) text = {0};
-        const double place = axis->has_names ? (double)i : json_number_value(value) * axis->scale;
+        const double place = axis->has_names ? (double)value_at : json_number_value(value) * axis->scale;
         if (axis->has_names)
             tc_sweep_add_value(value, "", &text);
         else
             tc_buf_format(&text, "%.6g", place);
-        tc_buf_add(out, i ? ", " : "");
+        tc_buf_add(out, value_at ? ", " : "");
         add_quoted(out, tc_buf_get(&text));
         tc_buf_format(out, " %.12g", place);
     }
@@ -184,9 +178,7 @@ static bool is_of_lines(const struct picture *p, const json_t *variable)
 
 static bool is_same_line(const struct picture *p, const json_t *a, const json_t *b)
 {
-    const json_t *variables = json_object_get(p->result, "variables");
-    for (size_t i = 0; i < json_array_size(variables); i++) {
-        const json_t *variable = json_array_get(variables, i);
+    TC_JSON_EACH (variable, json_object_get(p->result, "variables")) {
         const char *name = tc_json_string(variable, "name");
         if (is_of_lines(p, variable) && !json_equal(get_value(a, name), get_value(b, name)))
             return false;
@@ -196,9 +188,7 @@ static bool is_same_line(const struct picture *p, const json_t *a, const json_t 
 
 static void find_lines(struct picture *p)
 {
-    const json_t *points = json_object_get(p->result, "points");
-    for (size_t i = 0; i < json_array_size(points); i++) {
-        const json_t *point = json_array_get(points, i);
+    TC_JSON_EACH (point, json_object_get(p->result, "points")) {
         size_t line = 0;
         while (line < p->line_count && !is_same_line(p, p->lines[line], point))
             line++;
@@ -266,11 +256,9 @@ static bool add_point(struct picture *p, const json_t *point, size_t colour)
 static size_t add_line(struct picture *p, size_t line, struct tc_buf *command)
 {
     static const int shapes[] = {7, 5, 9, 13, 11};
-    const json_t *item;
     struct tc_buf title = {0};
-    size_t i, colours = 0, known = 0;
-    json_array_foreach(json_object_get(p->result, "variables"), i, item)
-    {
+    size_t colours = 0, known = 0;
+    TC_JSON_EACH (item, json_object_get(p->result, "variables")) {
         if (!is_of_lines(p, item))
             continue;
         colours = colours ? colours : json_array_size(json_object_get(item, "values"));
@@ -281,10 +269,8 @@ static size_t add_line(struct picture *p, size_t line, struct tc_buf *command)
     colours = colours == 0 || colours > COLOURS ? COLOURS : colours;
     const size_t colour = line % colours + 1, dash = line / colours % 5, len = title.len;
     tc_buf_format(&p->script, "$line%zu << END\n", line);
-    json_array_foreach(json_object_get(p->result, "points"), i, item)
-    {
+    TC_JSON_EACH (item, json_object_get(p->result, "points"))
         known += is_in_panel(p, item) && is_same_line(p, p->lines[line], item) && add_point(p, item, colour);
-    }
     tc_buf_add(&p->script, "END\n");
     if (known > 0) {
         tc_buf_format(
@@ -383,9 +369,7 @@ static void add_picture(const json_t *result, const json_t *plot, const json_t *
 
 void tc_sweep_plot(const json_t *result, const char *dir, json_t *made)
 {
-    const json_t *plots = json_object_get(result, "plots");
-    for (size_t i = 0; i < json_array_size(plots); i++) {
-        const json_t *plot = json_array_get(plots, i);
+    TC_JSON_EACH (plot, json_object_get(result, "plots")) {
         const json_t *panels = json_object_get(
             tc_json_find(json_object_get(result, "variables"), "name", tc_json_string(plot, "by")), "values");
         for (size_t k = 0; (k == 0 || k < json_array_size(panels)) && json_array_size(made) <= PICTURES_MAX; k++)

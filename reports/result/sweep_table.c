@@ -17,23 +17,18 @@ static void add_field(const json_t *value, struct tc_buf *out)
 /* `run` NULL: the heading. */
 static void add_row(const json_t *result, const json_t *point, const json_t *run, struct tc_buf *out)
 {
-    const json_t *item;
     TC_AUTO(tc_buf) bound = {0};
-    size_t i;
-    json_array_foreach(json_object_get(result, "variables"), i, item)
-    {
+    TC_JSON_EACH (item, json_object_get(result, "variables"))
         add_field(run ? json_object_get(json_object_get(point, "values"), tc_json_string(item, "name"))
                       : json_object_get(item, "name"),
                   out);
-    }
     if (run) {
         add_field(json_object_get(run, "seed"), out);
         add_field(json_object_get(run, "verdict"), out);
     } else {
         tc_buf_add(out, "seed\tverdict\t");
     }
-    json_array_foreach(json_object_get(result, "measures"), i, item)
-    {
+    TC_JSON_EACH (item, json_object_get(result, "measures")) {
         const json_t *found = json_object_get(json_object_get(run, "measures"), tc_json_string(item, "label"));
         add_field(run ? json_object_get(found, "value") : json_object_get(item, "label"), out);
         if (tc_json_true(found, "processor_bound"))
@@ -47,14 +42,9 @@ static void add_row(const json_t *result, const json_t *point, const json_t *run
 
 void tc_sweep_add_table(const json_t *result, struct tc_buf *out)
 {
-    const json_t *point, *run;
-    size_t i, k;
     add_row(result, NULL, NULL, out);
-    json_array_foreach(json_object_get(result, "points"), i, point)
-    {
-        json_array_foreach(json_object_get(point, "runs"), k, run)
-        {
+    TC_JSON_EACH (point, json_object_get(result, "points")) {
+        TC_JSON_EACH (run, json_object_get(point, "runs"))
             add_row(result, point, run, out);
-        }
     }
 }

@@ -124,12 +124,12 @@ void tc_violations_list_findings(const json_t *result, const char *dir, struct t
 {
     const json_t *violations = json_object_get(result, "violations"), *waived = json_object_get(result, "waived");
     for (unsigned rank = 0; rank < RANKS; rank++)
-        for (size_t i = 0; i < json_array_size(violations); i++)
-            if (rank_violation(json_array_get(violations, i)) == rank)
-                add_finding(result, json_array_get(violations, i), dir, list);
-    for (size_t i = 0; i < json_array_size(waived); i++) {
+        TC_JSON_EACH (violation, violations)
+            if (rank_violation(violation) == rank)
+                add_finding(result, violation, dir, list);
+    TC_JSON_EACH (item, waived) {
         struct tc_found found = {0};
-        describe_finding(result, json_array_get(waived, i), &found);
+        describe_finding(result, item, &found);
         found.state = TC_FOUND_WAIVED;
         tc_buf_add(&found.repeat, tc_json_string(result, "command"));
         tc_found_add(list, &found);
@@ -231,11 +231,9 @@ static void add_test(struct tc_view *view, const json_t *strategy, const char *o
     json_t *test = tc_row_add(view, "%s %s", name, oracle);
     TC_AUTO(tc_buf) why = {0};
     tc_json_set(test, "seconds", json_real(tc_json_number(strategy, "busy_ns") / 1e9));
-    for (size_t i = 0; i < json_array_size(violations); i++) {
-        const json_t *v = json_array_get(violations, i);
+    TC_JSON_EACH (v, violations)
         if (tc_json_integer(json_object_get(json_object_get(v, "strategies"), name), "runs") > 0)
             tc_row_add_run(test, describe_violation(view, v));
-    }
     if (*cannot)
         tc_buf_format(&why, "it can do nothing here: %s", cannot);
     else if (tc_json_integer(strategy, "bitten") == 0)
@@ -253,11 +251,11 @@ void tc_violations_list_tests(struct tc_view *view)
     for (size_t i = 0; tc_oracle_at(protocol, i); i++)
         if (!tc_oracle_at(protocol, i)->needs_simulation || !tc_hunt_has_processes(view->result))
             tc_set_add(oracles, tc_oracle_at(protocol, i)->name, NULL);
-    for (size_t i = 0; i < json_array_size(violations); i++)
-        tc_set_add(oracles, tc_json_string(json_array_get(violations, i), "oracle"), json_array_get(violations, i));
-    for (size_t i = 0; i < json_array_size(strategies); i++)
+    TC_JSON_EACH (violation, violations)
+        tc_set_add(oracles, tc_json_string(violation, "oracle"), violation);
+    TC_JSON_EACH (strategy, strategies)
         for (void *at = json_object_iter(oracles); at; at = json_object_iter_next(oracles, at))
-            add_test(view, json_array_get(strategies, i), json_object_iter_key(at), json_object_iter_value(at));
+            add_test(view, strategy, json_object_iter_key(at), json_object_iter_value(at));
 }
 
 void tc_violation_add_section(struct tc_doc *root, const struct tc_view *view, const json_t *v)

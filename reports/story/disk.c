@@ -164,8 +164,7 @@ static const json_t *find_lost_entry(const json_t *list, bool has_lost_data)
 {
     const json_t *found = NULL;
     int64_t most = -1;
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *entry = json_array_get(list, i);
+    TC_JSON_EACH (entry, list) {
         const struct change *change = find_change(entry);
         const int64_t bytes = tc_json_integer(entry, "bytes");
         /* A file that was never synced loses its data also where it keeps its name. */
@@ -187,11 +186,9 @@ static void add_clause(struct tc_buf *text, const json_t *entry)
 static void add_points(struct tc_buf *text, const json_t *result)
 {
     json_auto_t *selected = tc_disk_select(result);
-    for (size_t i = 0; i < json_array_size(selected); i++) {
-        json_t *entry = json_array_get(selected, i);
+    TC_JSON_EACH (entry, selected)
         if (is_point(entry))
             add_clause(text, entry);
-    }
 }
 
 /* Names the newest change of data, and a lost entry of a directory if there is one. */

@@ -111,9 +111,7 @@ static void add_programs(json_t *story, const json_t *lanes, uint64_t until_ns)
     const char *name = NULL;
     uint64_t time_ns = 0;
     char text[800];
-    const json_t *events = json_object_get(lanes, "events");
-    for (size_t i = 0; i < json_array_size(events); i++) {
-        const json_t *event = json_array_get(events, i);
+    TC_JSON_EACH (event, json_object_get(lanes, "events")) {
         const uint32_t node = (uint32_t)tc_json_integer(event, "node");
         const char *what = tc_json_string(event, "what"), *program = tc_json_string(event, "text");
         if (strcmp(what, "node_exit") == 0)
@@ -171,8 +169,7 @@ static void add_steps(json_t *story, const json_t *first)
     uint64_t before_ns = tc_json_ns(first, "time_ns");
     for (uint32_t shown = 0; shown < STEPS_MAX && json_array_size(suspects) == 1; shown++) {
         const json_t *last = NULL;
-        for (size_t i = 0; i < json_array_size(evidence); i++) {
-            const json_t *item = json_array_get(evidence, i);
+        TC_JSON_EACH (item, evidence) {
             if (tc_json_ns(item, "time_ns") < before_ns && tc_json_integer(item, "frame_bytes") > 0 &&
                 tc_json_has(item, "signer") && tc_json_has_node(suspects, (uint32_t)tc_json_integer(item, "signer")) &&
                 (!last || tc_json_ns(item, "time_ns") > tc_json_ns(last, "time_ns")))
@@ -189,9 +186,7 @@ static void add_steps(json_t *story, const json_t *first)
 static uint32_t add_other_findings(json_t *story, const json_t *result, const json_t *first)
 {
     uint32_t count = 0;
-    const json_t *oracles = json_object_get(result, "oracles");
-    for (size_t i = 0; i < json_array_size(oracles); i++) {
-        const json_t *oracle = json_array_get(oracles, i);
+    TC_JSON_EACH (oracle, json_object_get(result, "oracles")) {
         const json_t *finding = json_array_get(json_object_get(oracle, "findings"), 0);
         const char *status = tc_json_string(oracle, "status"), *name = tc_json_string(oracle, "name");
         char text[640];
@@ -226,9 +221,7 @@ static void add_outcomes(json_t *story, const json_t *result, const json_t *firs
 
 static void add_thresholds(json_t *story, const json_t *result)
 {
-    const json_t *thresholds = json_object_get(result, "thresholds");
-    for (size_t i = 0; i < json_array_size(thresholds); i++) {
-        const json_t *threshold = json_array_get(thresholds, i);
+    TC_JSON_EACH (threshold, json_object_get(result, "thresholds")) {
         TC_AUTO(tc_buf) text = {0};
         if (!tc_json_is_missed(threshold))
             continue;
@@ -278,11 +271,10 @@ static json_t *read_shrunk(const char *dir, json_t *hunt, const char *oracle)
 {
     char path[TC_SUBPATH_MAX] = "";
     struct tc_error err = {0};
-    const json_t *violations = json_object_get(hunt, "violations");
     size_t count = 0;
-    for (size_t i = 0; i < json_array_size(violations); i++)
-        if (tc_json_is(json_array_get(violations, i), "oracle", oracle) && count++ == 0)
-            snprintf(path, sizeof path, "%s/%s/shrunk", dir, tc_json_string(json_array_get(violations, i), "dir"));
+    TC_JSON_EACH (violation, json_object_get(hunt, "violations"))
+        if (tc_json_is(violation, "oracle", oracle) && count++ == 0)
+            snprintf(path, sizeof path, "%s/%s/shrunk", dir, tc_json_string(violation, "dir"));
     json_decref(hunt);
     return count == 1 ? tc_result_read(path, &err) : NULL;
 }

@@ -106,12 +106,11 @@ static void print_fit(void *self, const struct tc_script_info *info)
 static void print_gaps(const struct tc_protocol *protocol)
 {
     json_auto_t *gaps = tc_gaps_list(protocol, NULL);
-    for (size_t i = 0; i < json_array_size(gaps); i++) {
-        const json_t *gap = json_array_get(gaps, i);
+    TC_JSON_EACH (gap, gaps) {
         TC_AUTO(tc_buf) text = {0};
         tc_untested_add_sentence(gap, &text);
-        printf("%s%s\n            Not tested: %s\n", i > 0 ? "          " : "\nmissing   ", tc_json_string(gap, "name"),
-               tc_buf_get(&text));
+        printf("%s%s\n            Not tested: %s\n", gap_at > 0 ? "          " : "\nmissing   ",
+               tc_json_string(gap, "name"), tc_buf_get(&text));
     }
 }
 

@@ -8,6 +8,7 @@
 #include "proxy/base/shell.h"
 #include "proxy/nodes/running/tool.h"
 #include "reports/buf.h"
+#include "reports/json.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -148,17 +149,13 @@ static bool is_own_module(const struct go_project *project, const char *used)
 
 static void add_workspace(struct tc_buf *t, const struct adapter *adapter, const struct go_project *project)
 {
-    size_t i;
-    const json_t *entry;
-    json_array_foreach(json_object_get(project->workspace, "Use"), i, entry)
-    {
+    TC_JSON_EACH (entry, json_object_get(project->workspace, "Use")) {
         if (is_own_module(project, tc_tool_text(entry, "DiskPath")))
             continue;
         tc_buf_add(t, "\nuse ");
         add_way(t, adapter, project->workspace_folder, tc_tool_text(entry, "DiskPath"));
     }
-    json_array_foreach(json_object_get(project->workspace, "Replace"), i, entry)
-    {
+    TC_JSON_EACH (entry, json_object_get(project->workspace, "Replace")) {
         const char *path = tc_tool_text(entry, "New.Path"), *version = tc_tool_text(entry, "New.Version");
         tc_buf_format(t, "\nreplace %s %s => ", tc_tool_text(entry, "Old.Path"), tc_tool_text(entry, "Old.Version"));
         if (version[0])
@@ -221,10 +218,7 @@ static int read_cargo_project(const char *folder, json_t **answer, struct tc_err
 
 static bool has_library(const json_t *package)
 {
-    size_t i;
-    const json_t *target;
-    json_array_foreach(json_object_get(package, "targets"), i, target)
-    {
+    TC_JSON_EACH (target, json_object_get(package, "targets")) {
         const char *kind = json_string_value(json_array_get(json_object_get(target, "kind"), 0));
         if (kind && strstr(kind, "lib"))
             return true;
@@ -238,10 +232,7 @@ static void add_crates(struct tc_buf *t, const struct adapter *adapter, const ch
 {
     char folder[PATH_MAX];
     const size_t len = strlen(above);
-    size_t i;
-    const json_t *package;
-    json_array_foreach(json_object_get(project, "packages"), i, package)
-    {
+    TC_JSON_EACH (package, json_object_get(project, "packages")) {
         const char *manifest = tc_tool_text(package, "manifest_path");
         if (!has_library(package) || strncmp(manifest, above, len) != 0 || manifest[len] != '/')
             continue;

@@ -36,8 +36,7 @@ static void read_options(struct tc_decisions_reader *r, const json_t *line)
         tc_decisions_error(r, TC_EMALFORMED, "expected \"options\", a list");
         return;
     }
-    for (size_t i = 0; i < json_array_size(array); i++) {
-        const json_t *option = json_array_get(array, i);
+    TC_JSON_EACH (option, array) {
         const char *text = json_string_value(option);
         if (!text || strlen(text) >= sizeof h->options[0])
             tc_decisions_error(r, TC_EMALFORMED, "expected \"options\" as texts");
@@ -157,9 +156,9 @@ static void read_moment(struct tc_decisions_reader *r, const json_t *line, struc
 
 static void read_frames(struct tc_decisions_reader *r, const json_t *line, struct tc_tape_item *item)
 {
-    const json_t *lens = json_object_get(line, "frames"), *len;
+    const json_t *lens = json_object_get(line, "frames");
     const struct tc_slice bytes = tc_decisions_bytes(r, line);
-    size_t i, at = 0;
+    size_t at = 0;
     if (!lens)
         return;
     if (!json_is_array(lens) || json_array_size(lens) > TC_PLAN_FRAMES_MAX) {
@@ -171,14 +170,13 @@ static void read_frames(struct tc_decisions_reader *r, const json_t *line, struc
         tc_decisions_error(r, TC_ELIMIT, "too many frames");
         return;
     }
-    json_array_foreach(lens, i, len)
-    {
+    TC_JSON_EACH (len, lens) {
         const json_int_t n = json_integer_value(len);
         if (!json_is_integer(len) || n < 0 || (size_t)n > bytes.len - at) {
             tc_decisions_error(r, TC_EMALFORMED, "expected \"frames\" to be the lengths of what \"bytes\" holds");
             return;
         }
-        frames[i] = (struct tc_slice){bytes.data + at, (size_t)n};
+        frames[len_at] = (struct tc_slice){bytes.data + at, (size_t)n};
         at += (size_t)n;
     }
     if (at != bytes.len)
@@ -206,10 +204,8 @@ static void read_blocks(struct tc_decisions_reader *r, const json_t *line, struc
         tc_decisions_error(r, TC_EMALFORMED, "expected \"blocks\", at most 8 lists of nodes");
         return;
     }
-    for (size_t i = 0; i < json_array_size(blocks); i++) {
-        const json_t *block = json_array_get(blocks, i);
-        op->blocks[i] = tc_decisions_set(r, block);
-    }
+    TC_JSON_EACH (block, blocks)
+        op->blocks[block_at] = tc_decisions_set(r, block);
     op->block_count = (uint32_t)json_array_size(blocks);
 }
 

@@ -73,9 +73,7 @@ void tc_shrinking_adopt(struct tc_shrinking *s, json_t *attack, json_t *run)
 /* Keeps each other finding of the run with the shortest attack that has shown it. */
 static void keep_met(const struct tc_shrinking *s, const json_t *attack, json_t *run)
 {
-    const json_t *findings = json_object_get(run, "findings");
-    for (size_t i = 0; i < json_array_size(findings); i++) {
-        json_t *other = json_array_get(findings, i);
+    TC_JSON_EACH (other, json_object_get(run, "findings")) {
         const char *id = tc_json_string(other, "id");
         const json_t *kept = json_object_get(own.met, id);
         json_auto_t *entry = json_pack("{s:O, s:O, s:O*}", "finding", other, "attack", attack, "traitors",

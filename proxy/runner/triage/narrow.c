@@ -74,8 +74,8 @@ static bool shows_finding(struct narrowing *n, struct tc_run_request request, co
 static bool is_wanted(const json_t *ids, const json_t *finding)
 {
     bool is_listed = ids == NULL;
-    for (size_t i = 0; i < json_array_size(ids); i++)
-        is_listed |= json_equal(json_array_get(ids, i), json_object_get(finding, "id"));
+    TC_JSON_EACH (id, ids)
+        is_listed |= json_equal(id, json_object_get(finding, "id"));
     return is_listed && json_is_object(finding) && !tc_json_true(finding, "waived") &&
            !tc_known_has(tc_json_string(finding, "id"));
 }
@@ -204,8 +204,7 @@ static uint64_t find_first_loss(const json_t *result)
 {
     json_auto_t *lost = tc_disk_select_changes(result);
     uint64_t since_ns = TC_NEVER_NS;
-    for (size_t i = 0; i < json_array_size(lost); i++) {
-        const json_t *entry = json_array_get(lost, i);
+    TC_JSON_EACH (entry, lost) {
         const enum tc_verb verb = tc_verb_parse(tc_json_string(entry, "fault"));
         if (verb != TC_POWER_OFF && verb != TC_FAIL_SYNC)
             return TC_NEVER_NS;
@@ -231,11 +230,9 @@ static void narrow_losses(struct narrowing *n, json_t *first)
 {
     const uint64_t real_ns = (uint64_t)tc_json_integer(n->result, "real_ns");
     json_auto_t *lost = tc_disk_select_changes(n->result), *files = json_object();
-    for (size_t i = 0; i < json_array_size(lost); i++) {
-        json_t *entry = json_array_get(lost, i);
+    TC_JSON_EACH (entry, lost)
         if (json_array_append(json_object_get(files, get_file(entry)), entry) < 0)
             json_object_set_new(files, get_file(entry), json_pack("[O]", entry));
-    }
     json_auto_t *needs = try_loss(n, NULL) ? json_array() : NULL;
     size_t tried = 1;
     void *at = json_object_iter(files);
@@ -290,11 +287,10 @@ static json_t *narrow_findings(const struct tc_run_request *request, const char 
 
 void tc_narrow_print(const json_t *outcome)
 {
-    const json_t *lines = json_object_get(outcome, "lines");
-    for (size_t i = 0; i < json_array_size(lines); i++) {
+    TC_JSON_EACH (line, json_object_get(outcome, "lines")) {
         char label[16];
-        snprintf(label, sizeof label, "%-10s", tc_json_string(json_array_get(lines, i), "label"));
-        tc_run_print_line(label, tc_json_string(json_array_get(lines, i), "text"));
+        snprintf(label, sizeof label, "%-10s", tc_json_string(line, "label"));
+        tc_run_print_line(label, tc_json_string(line, "text"));
     }
 }
 

@@ -34,15 +34,13 @@ static bool has_rule_off(const char *off, const char *cause)
 /* `cause` is like "lock forbids a prepare of view 1". The step's own text begins with that pattern. */
 static bool has_passed_step(const json_t *outcome, const char *cause)
 {
-    const json_t *steps = json_object_get(outcome, "shown_steps");
     const char *forbids = strstr(cause, " forbids "), *verb = forbids ? forbids : strstr(cause, " expected ");
     const char *pattern = verb ? strchr(verb + 1, ' ') + 1 : "", *end = strstr(pattern, " to be ");
     TC_AUTO(tc_buf) start = {0};
     tc_buf_add(&start, forbids ? "never " : "must ");
     tc_buf_bytes(&start, pattern, end ? (size_t)(end - pattern) : strlen(pattern));
-    for (size_t i = 0; i < json_array_size(steps); i++)
-        if (json_is_string(json_array_get(steps, i)) &&
-            tc_has_prefix(json_string_value(json_array_get(steps, i)), tc_buf_get(&start)))
+    TC_JSON_EACH (step, json_object_get(outcome, "shown_steps"))
+        if (json_is_string(step) && tc_has_prefix(json_string_value(step), tc_buf_get(&start)))
             return true;
     return false;
 }
@@ -85,8 +83,7 @@ const json_t *tc_rates_count_trial(struct tc_finding_rates *rates, enum tc_build
     const json_t *decisive = NULL;
     enum answer answer = PASSED;
     bool is_whole = json_array_size(outcomes) > 0;
-    for (size_t i = 0; i < json_array_size(outcomes); i++) {
-        const json_t *outcome = json_array_get(outcomes, i);
+    TC_JSON_EACH (outcome, outcomes) {
         const enum answer own = read_outcome(outcome, cause, needs);
         decisive = own > answer ? outcome : decisive;
         answer = own > answer ? own : answer;

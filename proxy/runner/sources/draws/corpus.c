@@ -135,15 +135,14 @@ void tc_corpus_free(struct tc_corpus *corpus)
 
 int tc_corpus_add(struct tc_corpus *corpus, const json_t *entry, struct tc_error *err)
 {
-    const json_t *states = json_object_get(entry, "states");
     json_t *faults = json_object_get(entry, "faults");
     const bool is_stored = tc_json_true(entry, "is_stored");
     const uint64_t known = corpus->state_count;
     TC_AUTO(tc_buf) text = {0};
     char name[32];
     tc_buf_format(&text, FORMAT_HEAD "%d\n" STATES_HEAD, tc_format_number(TC_FORMAT_CORPUS));
-    for (size_t i = 0; i < json_array_size(states); i++) {
-        const uint64_t state = (uint64_t)json_integer_value(json_array_get(states, i));
+    TC_JSON_EACH (item, json_object_get(entry, "states")) {
+        const uint64_t state = (uint64_t)json_integer_value(item);
         if (add_state(corpus, state))
             tc_buf_format(&text, " %" PRIx64, state);
     }

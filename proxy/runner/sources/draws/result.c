@@ -126,11 +126,10 @@ static void add_findings(const struct tc_hunt *hunt, json_t *result)
 {
     json_auto_t *records = sort_list(sort_list(list_named(hunt, "findings"), "name", 1), "first_run", 1);
     json_auto_t *excused = sort_list(list_named(hunt, "waived"), "name", 1);
-    json_t *violations = json_array(), *waived = json_array(), *record;
-    size_t i;
-    json_array_foreach(records, i, record)
+    json_t *violations = json_array(), *waived = json_array();
+    TC_JSON_EACH (record, records)
         json_array_append_new(violations, describe_violation(hunt, tc_json_string(record, "name"), record));
-    for (i = 0; i < json_array_size(excused) && i < TC_DRAWS_FINDINGS_MAX; i++)
+    for (size_t i = 0; i < json_array_size(excused) && i < TC_DRAWS_FINDINGS_MAX; i++)
         json_array_append(waived, get(json_array_get(excused, i), "first"));
     tc_json_set(result, "violations", violations);
     tc_json_set(result, "waived", waived);

@@ -2,6 +2,7 @@
 #include "schedule.h"
 
 #include "proxy/base/words.h"
+#include "reports/json.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -54,8 +55,7 @@ void tc_schedule_get_setup(const json_t *faults, struct tc_schedule_setup *out)
         size_t place;
     } names[] = {{"powers=", 0}, {"load.transactions=", 1}, {"load.burst=", 1}};
     memset(out, 0, sizeof *out);
-    for (size_t i = 0; i < json_array_size(faults); i++) {
-        const json_t *fault = json_array_get(faults, i);
+    TC_JSON_EACH (fault, faults) {
         const size_t at = find_entry(fault, "set = \"");
         const char *set = at > 0 ? get_entry(fault, at) + strlen("set = \"") : "";
         for (size_t k = 0; strlen(set) <= sizeof *out->sets && k < sizeof names / sizeof *names; k++) {
@@ -118,11 +118,11 @@ json_t *tc_schedule_blame_links(const json_t *faults)
 json_t *tc_schedule_split(const json_t *faults)
 {
     json_t *parts = json_pack("[[]]");
-    for (size_t i = 0; i < json_array_size(faults); i++) {
-        if (is_heal(json_array_get(faults, i)))
+    TC_JSON_EACH (fault, faults) {
+        if (is_heal(fault))
             json_array_append_new(parts, json_array());
         else
-            json_array_append(json_array_get(parts, json_array_size(parts) - 1), json_array_get(faults, i));
+            json_array_append(json_array_get(parts, json_array_size(parts) - 1), fault);
     }
     return parts;
 }
@@ -141,8 +141,8 @@ json_t *tc_schedule_join(const json_t *parts)
 uint32_t tc_schedule_count_faults(const json_t *faults)
 {
     uint32_t count = 0;
-    for (size_t i = 0; i < json_array_size(faults); i++)
-        count += !is_heal(json_array_get(faults, i));
+    TC_JSON_EACH (fault, faults)
+        count += !is_heal(fault);
     return count;
 }
 
@@ -156,8 +156,8 @@ int tc_schedule_check(const json_t *faults, struct tc_error *err)
         return tc_error_set(err, TC_EMALFORMED, "expected a list of faults");
     if (json_array_size(parts) > PARTS_MAX)
         return tc_error_set(err, TC_ELIMIT, "expected at most %d parts, found %zu", PARTS_MAX, json_array_size(parts));
-    for (size_t i = 0; i < json_array_size(parts); i++) {
-        const uint32_t found = tc_schedule_count(json_array_get(parts, i));
+    TC_JSON_EACH (part, parts) {
+        const uint32_t found = tc_schedule_count(part);
         if (found > FAULTS_MAX)
             return tc_error_set(err, TC_ELIMIT, "expected at most %d faults, found %u", FAULTS_MAX, found);
     }

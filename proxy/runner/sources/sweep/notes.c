@@ -65,16 +65,12 @@ static void keep_note(const json_t *run_result, size_t index, json_t *run)
 
 void tc_sweep_keep_notes(const json_t *run_result, json_t *run)
 {
-    const json_t *claim;
-    size_t i;
     tc_json_set(run, "notes", json_array());
     tc_json_set(run, "note_kinds", json_array());
     tc_json_set(run, "note_keys", json_array());
-    json_array_foreach(json_object_get(run_result, "claims"), i, claim)
-    {
+    TC_JSON_EACH (claim, json_object_get(run_result, "claims"))
         if (tc_json_true(claim, "waived") && tc_json_is(claim, "outcome", "broken"))
             keep_waiver(claim, run);
-    }
-    for (i = 0; i < json_array_size(json_object_get(run_result, "notes")); i++)
+    for (size_t i = 0; i < json_array_size(json_object_get(run_result, "notes")); i++)
         keep_note(run_result, i, run);
 }

@@ -14,8 +14,7 @@ static json_t *summarise_measure(const json_t *runs, const char *label)
     double samples[SAMPLES_MAX];
     size_t count = 0;
     bool is_bound = false, is_at_least = false;
-    for (size_t i = 0; i < json_array_size(runs); i++) {
-        const json_t *run = json_array_get(runs, i);
+    TC_JSON_EACH (run, runs) {
         const json_t *item = json_object_get(json_object_get(run, "measures"), label);
         if (tc_json_has(item, "value") && count < SAMPLES_MAX)
             samples[count++] = tc_json_number(item, "value");
@@ -34,8 +33,7 @@ static void judge_point(const json_t *measures, json_t *point)
 {
     const json_t *worst = tc_sweep_worst_run(point);
     json_t *summary = json_object();
-    for (size_t i = 0; i < json_array_size(measures); i++) {
-        const json_t *measure = json_array_get(measures, i);
+    TC_JSON_EACH (measure, measures) {
         const char *label = tc_json_string(measure, "label");
         tc_json_set(summary, label, summarise_measure(json_object_get(point, "runs"), label));
     }
@@ -51,8 +49,7 @@ int tc_sweep_judge(json_t *result, int ended)
     struct tc_buf sentence = {0};
     size_t counts[TC_SWEEP_VERDICTS] = {0}, tolerated = 0;
     tc_parts_add_exit(&parts, ended);
-    for (size_t i = 0; i < json_array_size(points); i++) {
-        json_t *point = json_array_get(points, i);
+    TC_JSON_EACH (point, points) {
         judge_point(json_object_get(result, "measures"), point);
         const json_t *run = tc_sweep_worst_run(point);
         counts[tc_sweep_rank(run)]++;
