@@ -1,7 +1,7 @@
 /* Declarations that the files of this folder share. No other file includes this header.
  *
  *  - mutate.c: choosing an operator, copying, signing
- *  - walk.c: lists the parts of a body, and tells messages and certificates apart
+ *  - walk.c: lists the parts of a body, and marks those that are messages
  *  - numbers.c: numbers, values, fields of earlier messages
  *  - any_field.c: any one field, for the strategy stress
  *  - lists.c: elements of lists
@@ -24,8 +24,7 @@ struct tc_part {
     struct tc_fields parent; /* base NULL: the body itself */
     const char *name;        /* name of the field in the parent */
     size_t index;
-    bool is_message;     /* an embedded message with its envelope */
-    bool is_certificate; /* according to the protocol's table */
+    bool is_message; /* an embedded message with its envelope */
 };
 
 /* The state of one mutation. */

@@ -3,18 +3,6 @@
 
 #include <stddef.h>
 
-static bool is_certificate_type(const struct tc_mutator *mutator, const void *descriptor)
-{
-    const struct tc_protocol *protocol = mutator->protocol;
-    for (size_t i = 0; i < protocol->row_count; i++) {
-        const struct tc_message_row *row = &protocol->rows[i];
-        if (row->descriptor == descriptor && !tc_mutate_is_signed(row) &&
-            (row->kind == TC_KIND_CERTIFICATE || row->kind == TC_KIND_NEW_VIEW))
-            return true;
-    }
-    return false;
-}
-
 static void add_part(struct tc_mutation *mutation, struct tc_fields fields, struct tc_fields parent, const char *name,
                      size_t index)
 {
@@ -25,8 +13,7 @@ static void add_part(struct tc_mutation *mutation, struct tc_fields fields, stru
                          .parent = parent,
                          .name = name,
                          .index = index,
-                         .is_message = fields.descriptor == mutation->edited->envelope.descriptor,
-                         .is_certificate = is_certificate_type(mutation->mutator, fields.descriptor)};
+                         .is_message = fields.descriptor == mutation->edited->envelope.descriptor};
 }
 
 static void add_nested_parts(struct tc_mutation *mutation, struct tc_fields fields)

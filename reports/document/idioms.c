@@ -99,13 +99,3 @@ void tc_doc_fail(struct tc_doc *node)
 {
     node->_document->_failed = true;
 }
-
-int tc_doc_save_all(const struct tc_document *document, const char *dir, const char *junit, struct tc_error *err)
-{
-    int status = tc_doc_save(document, TC_JUNIT, dir, err);
-    if (status == 0)
-        status = tc_doc_save(document, TC_PAGE, dir, err);
-    if (status == 0 && junit)
-        status = tc_doc_junit_file(document, junit, false, err);
-    return status;
-}

@@ -36,7 +36,4 @@ void tc_doc_case_line(struct tc_doc *parent, const char *label, const char *text
 /* Marks the node's document as incomplete, because the caller had no memory for a part of it. */
 void tc_doc_fail(struct tc_doc *node);
 
-/* Writes DIR/junit.xml and DIR/report.html, and the former also to `junit` unless it is NULL. TC_EIO, TC_EMEMORY. */
-int tc_doc_save_all(const struct tc_document *document, const char *dir, const char *junit, struct tc_error *err);
-
 #endif

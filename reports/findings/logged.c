@@ -2,7 +2,6 @@
 #include "logged.h"
 
 #include "oracles/facts/text.h"
-#include "reports/result_read.h"
 
 #include <string.h>
 
@@ -105,11 +104,4 @@ void tc_logged_set_from(const json_t *healthy, const json_t *result, struct tc_f
             lines++;
         }
     }
-}
-
-void tc_logged_set(const json_t *healthy, struct tc_found *found)
-{
-    struct tc_error err = {0};
-    json_auto_t *result = found->directory.len > 0 ? tc_result_read(tc_buf_get(&found->directory), &err) : NULL;
-    tc_logged_set_from(healthy, result, found);
 }

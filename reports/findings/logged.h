@@ -13,7 +13,4 @@ void tc_logged_add_healthy(json_t *healthy, const json_t *result);
  * too. If there is neither such a time nor a healthy run, there are no lines. `healthy` may be NULL. */
 void tc_logged_set_from(const json_t *healthy, const json_t *result, struct tc_found *found);
 
-/* The same for the result in found->directory. There are no lines if it cannot be read. */
-void tc_logged_set(const json_t *healthy, struct tc_found *found);
-
 #endif

@@ -124,10 +124,8 @@ static int add_measure(const struct tc_metrics *metrics, const struct tc_sweep_e
                        struct tc_error *err)
 {
     struct tc_measure_spec measure;
-    if (entry->key == TC_SWEEP_HOLDS) {
-        plan->condition_count++;
+    if (entry->key == TC_SWEEP_HOLDS)
         return tc_measure_parse_condition(metrics, entry->text, &measure, err);
-    }
     if (tc_measure_parse(metrics, entry->text, &measure, err) < 0)
         return err->code;
     if (is_label(plan, measure.label) || is_variable(plan, measure.label))
@@ -150,7 +148,7 @@ int tc_sweep_check_point(const struct tc_scenario *scenario, const char *lua_dir
     struct tc_metrics *metrics = status == 0 ? tc_metrics_new(session.protocol, &session.env, BUCKET_NS) : NULL;
     if (status == 0 && !metrics)
         status = tc_error_set(err, TC_EMEMORY, "no memory for the metrics");
-    plan->measure_count = plan->condition_count = 0;
+    plan->measure_count = 0;
     for (const struct tc_sweep_entry *e = spec->entries; e < spec->entries + spec->entry_count && status == 0; e++)
         if ((e->key == TC_SWEEP_MEASURE || e->key == TC_SWEEP_HOLDS) && add_measure(metrics, e, plan, err) < 0)
             status = blame_entry(e, scenario->path, err);

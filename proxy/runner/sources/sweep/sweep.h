@@ -35,7 +35,7 @@ struct tc_sweep_plan {
     uint32_t variable_count, point_count, seeds;
     struct tc_sweep_bisection bisection;
     struct tc_measure_spec measures[TC_SWEEP_MEASURES_MAX];
-    uint32_t measure_count, condition_count;
+    uint32_t measure_count;
     bool is_allowed[4]; /* by exit code: such runs do not count in the sweep's */
 };
 
