@@ -67,6 +67,12 @@ const char *tc_json_string(const json_t *object, const char *name)
     return text ? text : "";
 }
 
+const char *tc_json_string_at(const json_t *object, const char *name, size_t index)
+{
+    const json_t *text = json_array_get(json_object_get(object, name), index);
+    return json_is_string(text) ? json_string_value(text) : "";
+}
+
 bool tc_json_is(const json_t *object, const char *name, const char *text)
 {
     return strcmp(tc_json_string(object, name), text) == 0;
@@ -90,6 +96,12 @@ uint64_t tc_json_ns(const json_t *object, const char *name)
     const json_t *value = json_object_get(object, name);
     json_int_t number = json_integer_value(value);
     return !json_is_integer(value) || number < 0 ? TC_NEVER_NS : (uint64_t)number;
+}
+
+uint16_t tc_json_node(const json_t *object, const char *name)
+{
+    const uint64_t node = tc_json_ns(object, name);
+    return node < TC_NODES_MAX ? (uint16_t)node : TC_NODE_NONE;
 }
 
 double tc_json_number(const json_t *object, const char *name)

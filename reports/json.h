@@ -46,8 +46,12 @@ const char *tc_json_string(const json_t *object, const char *name);
 int64_t tc_json_integer(const json_t *object, const char *name);
 /* The integer, or TC_NEVER_NS if it is missing, null or negative. */
 uint64_t tc_json_ns(const json_t *object, const char *name);
+/* The number of a node, or TC_NODE_NONE. */
+uint16_t tc_json_node(const json_t *object, const char *name);
 double tc_json_number(const json_t *object, const char *name);
 bool tc_json_true(const json_t *object, const char *name);
+/* The string at `index` of the list that is this member, or "". Borrowed. */
+const char *tc_json_string_at(const json_t *object, const char *name, size_t index);
 /* Whether the member exists and is not null. */
 bool tc_json_has(const json_t *object, const char *name);
 /* Whether tc_json_string gives this text. */

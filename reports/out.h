@@ -65,5 +65,7 @@ void tc_out_forget_directory(const char *path);
 /* Points `link` to the run directory `target` beside it, in one step. TC_EUSAGE if `link` exists and is not such a
  * link; TC_EIO. */
 int tc_out_link(const char *link, const char *target, struct tc_error *err);
+/* Points the link `latest` beside the run directory `dir` to it, if that is possible. */
+void tc_out_point_latest(const char *dir);
 
 #endif

@@ -81,6 +81,16 @@ int tc_out_link(const char *link, const char *target, struct tc_error *err)
     return tc_error_set(err, TC_EIO, "%s: %s", link, strerror(reason));
 }
 
+void tc_out_point_latest(const char *dir)
+{
+    char link[TC_SUBPATH_MAX];
+    const char *name = strrchr(dir, '/');
+    if (!name)
+        return;
+    (void)snprintf(link, sizeof link, "%.*s/latest", (int)(name - dir), dir);
+    (void)tc_out_link(link, name + 1, NULL);
+}
+
 static int is_run_directory(const struct dirent *entry)
 {
     return is_run_name(entry->d_name);

@@ -1,6 +1,7 @@
 #include "overlay.h"
 
 #include "mounts.h"
+#include "proxy/base/words.h"
 
 #include <assert.h>
 #include <dirent.h>
@@ -36,12 +37,6 @@ struct entry {
     struct stat st; /* of source */
 };
 
-static bool is_below(const char *path, const char *directory)
-{
-    const size_t len = strlen(directory);
-    return strncmp(path, directory, len) == 0 && path[len] == '/';
-}
-
 /* Fills in the entry for `name` in `directory`, or for `directory` itself if `name` is "". False with errno. */
 static bool find_entry(const struct builder *b, const char *directory, const char *name, struct entry *entry)
 {
@@ -64,7 +59,7 @@ static int list_points(struct builder *b, struct tc_error *err)
         return tc_error_set(err, TC_EIO, "cannot read /proc/self/mounts: %s", strerror(errno));
     FILE *points = open_memstream(&b->points, &b->points_len);
     for (const struct mntent *row; points && (row = getmntent(table));)
-        if (is_below(row->mnt_dir, b->from) && !is_below(row->mnt_dir, b->scratch))
+        if (tc_is_inside(row->mnt_dir, b->from) && !tc_is_inside(row->mnt_dir, b->scratch))
             fwrite(row->mnt_dir, 1, strlen(row->mnt_dir) + 1, points);
     endmntent(table);
     return points && fclose(points) == 0 ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for the list of mounts");
@@ -73,7 +68,7 @@ static int list_points(struct builder *b, struct tc_error *err)
 static bool has_mounts_below(const struct builder *b, const char *directory)
 {
     for (size_t at = 0; at < b->points_len; at += strlen(b->points + at) + 1)
-        if (is_below(b->points + at, directory))
+        if (tc_is_inside(b->points + at, directory))
             return true;
     return false;
 }
@@ -245,7 +240,7 @@ static void mount_sockets(const struct builder *b)
     while (fgets(line, sizeof line, table)) {
         const char *bound = strstr(line, " /");
         line[strcspn(line, "\n")] = '\0';
-        if (bound && realpath(bound + 1, path) && is_below(path, b->from) && find_entry(b, path, "", &entry) &&
+        if (bound && realpath(bound + 1, path) && tc_is_inside(path, b->from) && find_entry(b, path, "", &entry) &&
             S_ISSOCK(entry.st.st_mode) && !is_mount_point(entry.view))
             mount_read_only(&entry);
     }

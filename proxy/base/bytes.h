@@ -38,6 +38,12 @@ static inline bool tc_slice_is(struct tc_slice bytes, const char *text)
     return tc_slices_equal(bytes, tc_slice_of(text));
 }
 
+static inline bool tc_slice_has_prefix(struct tc_slice bytes, const char *prefix)
+{
+    const size_t len = strlen(prefix);
+    return bytes.len >= len && memcmp(bytes.data, prefix, len) == 0;
+}
+
 static inline bool tc_values_equal(const struct tc_value *a, const struct tc_value *b)
 {
     return a->state == b->state && (a->state != TC_VALUE_BYTES || memcmp(a->bytes, b->bytes, TC_VALUE_SIZE) == 0);

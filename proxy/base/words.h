@@ -13,4 +13,10 @@ static inline bool tc_has_prefix(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
+/* Whether the path names something below the directory, which has no slash at its end. */
+static inline bool tc_is_inside(const char *path, const char *directory)
+{
+    return tc_has_prefix(path, directory) && path[strlen(directory)] == '/';
+}
+
 #endif

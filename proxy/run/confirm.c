@@ -33,17 +33,6 @@ void tc_run_print_line(const char *label, const char *text)
     tc_screen_painted(tc_buf_get(&line));
 }
 
-/* `latest` names the run that gave the exit code. */
-static void point_latest(const char *dir)
-{
-    char link[TC_SUBPATH_MAX];
-    const char *name = strrchr(dir, '/');
-    if (!name)
-        return;
-    snprintf(link, sizeof link, "%.*s/latest", (int)(name - dir), dir);
-    (void)tc_out_link(link, name + 1, NULL);
-}
-
 static int run_live(const struct tc_run_request *request, struct tc_run_outcome *outcome, struct tc_run_result *result,
                     const char *virtual_dir, struct tc_error *err)
 {
@@ -82,7 +71,7 @@ void tc_run_confirm_live(const struct tc_run_request *request, struct tc_run_res
         *result = live;
         return;
     }
-    point_latest(result->dir);
+    tc_out_point_latest(result->dir); /* `latest` names the run that gave the exit code */
     if (status == TC_EINTERRUPTED || live.exit_code == INTERRUPTED)
         result->exit_code = INTERRUPTED;
     else if (status < 0 || outcome.doubt[0])

@@ -66,18 +66,10 @@ static uint32_t list_claims(const struct tc_judge *judge)
     return claims;
 }
 
-static uint64_t find_height(const struct tc_topology *map)
-{
-    uint64_t height = 0;
-    for (uint16_t node = 0; node < map->node_count; node++)
-        height = map->nodes[node].height > height ? map->nodes[node].height : height;
-    return height;
-}
-
 /* Only its next block shows that a chain which waits for transactions gets some. */
 static int await_block(const struct tc_run *run, bool *is_idle, struct tc_error *err)
 {
-    const uint64_t given_ns = run->scenario->cluster.decision_timeout_ns, height = find_height(run->nodes.map);
+    const uint64_t given_ns = run->scenario->cluster.decision_timeout_ns, height = tc_topology_height(run->nodes.map);
     const uint64_t until_ns = tc_loop_clock_ns() + (given_ns > 0 ? given_ns : IDLE_NS);
     struct tc_topology *now = calloc(1, sizeof *now);
     if (!now)
@@ -87,7 +79,7 @@ static int await_block(const struct tc_run *run, bool *is_idle, struct tc_error 
     while (result == 0 && *is_idle && tc_loop_clock_ns() < until_ns) {
         nanosleep(&(struct timespec){.tv_nsec = IDLE_POLL_NS}, NULL);
         result = tc_run_read_map(&run->nodes, now, err);
-        *is_idle = find_height(now) <= height;
+        *is_idle = tc_topology_height(now) <= height;
     }
     free(now);
     return result;
@@ -118,7 +110,7 @@ static int read_intent(struct tc_run *run, struct tc_intent *intent, struct tc_e
         .has_decisions = tc_run_reporting(&run->checks) > 0 || session->protocol->decided_by == TC_DECIDED_BY_REPLIES,
     };
     const int result = info ? forecast_traitors(run, intent, err) : 0;
-    const bool may_idle = session->cluster.waits_for_work && find_height(run->nodes.map) > 0;
+    const bool may_idle = session->cluster.waits_for_work && tc_topology_height(run->nodes.map) > 0;
     return result == 0 && may_idle && seeks_verdict(run) ? await_block(run, &intent->is_idle, err) : result;
 }
 

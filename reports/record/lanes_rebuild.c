@@ -6,18 +6,12 @@
 #include <stdio.h>
 #include <string.h>
 
-static uint16_t read_node(const json_t *line, const char *name)
-{
-    const uint64_t node = tc_json_ns(line, name);
-    return node < TC_NODES_MAX ? (uint16_t)node : TC_NODE_NONE;
-}
-
 static void add_observation(struct tc_lanes *lanes, const json_t *line)
 {
     struct tc_observation o = {.kind = TC_OBS_EXECUTED, .time_ns = tc_json_ns(line, "t")};
     while (o.kind < TC_OBS_COUNT && strcmp(tc_observation_name(o.kind), tc_json_string(line, "e")) != 0)
         o.kind++;
-    o.node = read_node(line, "node");
+    o.node = tc_json_node(line, "node");
     o.incarnation = (uint32_t)tc_json_integer(line, "incarnation");
     o.text = tc_json_string(line, "text");
     if (o.kind == TC_OBS_EXECUTED) {
@@ -37,7 +31,7 @@ static void add_decision(struct tc_lanes *lanes, const json_t *line)
     if (!tc_json_true(line, "bitten"))
         return;
     if (tc_action_has(tc_verb_parse(tc_json_string(line, "verb")), TC_ON_MESSAGE))
-        tc_lanes_count_fault(lanes, tc_json_ns(line, "t"), read_node(line, "from"), read_node(line, "to"));
+        tc_lanes_count_fault(lanes, tc_json_ns(line, "t"), tc_json_node(line, "from"), tc_json_node(line, "to"));
     else
         tc_lanes_add_action(lanes, line);
 }

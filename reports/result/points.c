@@ -135,18 +135,11 @@ void tc_sweep_add_legend(const json_t *result, struct tc_buf *out)
 
 /* ---- notes ---- */
 
-/* The text at this index of a run's list; "" if there is none. */
-static const char *get_text(const json_t *run, const char *list, size_t index)
-{
-    const json_t *text = json_array_get(json_object_get(run, list), index);
-    return json_is_string(text) ? json_string_value(text) : "";
-}
-
 /* `notes` has an entry for each key, in the order of their first occurrence. False if there is no room for this one. */
 static bool count_note(json_t *notes, const json_t *run, size_t index, size_t point)
 {
-    const char *text = get_text(run, "notes", index);
-    const char *key = get_text(run, "note_keys", index);
+    const char *text = tc_json_string_at(run, "notes", index);
+    const char *key = tc_json_string_at(run, "note_keys", index);
     if (!*key)
         key = text;
     json_t *entry = json_object_get(notes, key);

@@ -208,13 +208,6 @@ static void add_outage(struct tc_run_events *events, const json_t *source, uint6
         event->groups[node] = (uint8_t)(tc_nodeset_has(&nodes, node) ? node + 2 : 1);
 }
 
-/* The node in this member; TC_NODE_NONE: there is none. */
-static uint16_t read_node(const json_t *source, const char *name)
-{
-    const uint64_t node = tc_json_ns(source, name);
-    return node < TC_NODES_MAX ? (uint16_t)node : TC_NODE_NONE;
-}
-
 /* Links of one node that are cut at one time are one event, which concerns only that node. */
 static void add_cut_link(struct tc_run_events *events, uint16_t from, uint16_t to, uint64_t time_ns)
 {
@@ -315,9 +308,9 @@ static void add_source(struct tc_run_events *events, const json_t *source, bool 
     } else if (strcmp(what, "outage") == 0) {
         add_outage(events, source, time_ns);
     } else if (strcmp(what, "sever") == 0) {
-        add_cut_link(events, read_node(source, "from"), read_node(source, "to"), time_ns);
+        add_cut_link(events, tc_json_node(source, "from"), tc_json_node(source, "to"), time_ns);
     } else if (strcmp(what, "handshake") == 0) {
-        add_handshake(events, read_node(source, "from"), read_node(source, "to"), time_ns);
+        add_handshake(events, tc_json_node(source, "from"), tc_json_node(source, "to"), time_ns);
     } else if (strcmp(what, "heal") == 0) {
         end_states(events, BIT(CUT), TC_NODE_NONE, time_ns);
         add_event(events, TC_EVENT_END, time_ns, "all links are healed");
@@ -355,7 +348,7 @@ static int compare_sources(const void *a, const void *b)
 /* True for an exit, and for a start at the time of the node's last exit. `exits_ns` keeps those times, plus one. */
 static bool is_late(const json_t *source, uint64_t exits_ns[static TC_NODES_MAX])
 {
-    const uint16_t node = read_node(source, "node");
+    const uint16_t node = tc_json_node(source, "node");
     if (node == TC_NODE_NONE)
         return false;
     if (!tc_json_has(source, "status"))

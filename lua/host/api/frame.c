@@ -213,8 +213,7 @@ void tc_api_frames_open(lua_State *L)
     const int env = lua_gettop(L);
     for (size_t i = 0; i < sizeof frames / sizeof *frames; i++) {
         push_table(L, env, i, "use", use_module);
-        lua_pushcfunction(L, tc_lua_is_mistake);
-        lua_setfield(L, -2, "is_mistake");
+        tc_lua_set_function(L, "is_mistake", tc_lua_is_mistake);
         if (frames[i].file)
             push_table(L, env, i, "__call", declare_name);
         else

@@ -1,6 +1,8 @@
 /* The events of libyaml for yaml.lua, which builds the tree and bounds its size and depth. */
 #include "compose.h"
 
+#include "lua/host/sandbox/sandbox.h"
+
 #include <lauxlib.h>
 #include <yaml.h>
 
@@ -86,8 +88,7 @@ int tc_compose_yaml(lua_State *L)
     struct stream *stream = lua_newuserdatauv(L, sizeof *stream, 0);
     *stream = (struct stream){0};
     lua_createtable(L, 0, 1);
-    lua_pushcfunction(L, free_stream);
-    lua_setfield(L, -2, "__gc");
+    tc_lua_set_function(L, "__gc", free_stream);
     lua_setmetatable(L, -2);
     if (!yaml_parser_initialize(&stream->parser))
         return luaL_error(L, "no memory to read YAML");

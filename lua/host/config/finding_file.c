@@ -3,6 +3,7 @@
 
 #include "finding_cause.h"
 #include "proxy/base/formats.h"
+#include "proxy/base/words.h"
 #include "scenario_read.h"
 
 #include <dirent.h>
@@ -55,18 +56,13 @@ static bool make_absolute(const char *path, char out[static PATH_MAX])
     return realpath(dirname(parent), out) && follow_path(out, basename(last));
 }
 
-static bool is_below(const char *path, const char *dir)
-{
-    return strncmp(path, dir, strlen(dir)) == 0 && path[strlen(dir)] == '/';
-}
-
 bool tc_finding_relate(const char *from, const char *to, char out[static TC_PATH_MAX])
 {
     char dir[PATH_MAX], target[PATH_MAX];
     size_t used = 0;
     if ((!realpath(from, dir) && !make_absolute(from, dir)) || !make_absolute(to, target) || !target[0])
         return false;
-    for (; !is_below(target, dir); used += strlen("../")) {
+    for (; !tc_is_inside(target, dir); used += strlen("../")) {
         if (used + sizeof "../" > TC_PATH_MAX)
             return false;
         memcpy(out + used, "../", sizeof "../");
@@ -81,7 +77,7 @@ static void resolve_path(struct job *job, const char *key, const char *path, cha
     char whole[PATH_MAX], here[PATH_MAX];
     memcpy(whole, job->base, sizeof whole);
     const bool fits = follow_path(whole, path);
-    const size_t skipped = getcwd(here, sizeof here) && is_below(whole, here) ? strlen(here) + 1 : 0;
+    const size_t skipped = getcwd(here, sizeof here) && tc_is_inside(whole, here) ? strlen(here) + 1 : 0;
     if (!fits || snprintf(out, TC_PATH_MAX, "%s", whole + skipped) >= TC_PATH_MAX)
         tc_read_fail(&job->reader, key, "%s: the path is longer than %d bytes", key, TC_PATH_MAX - 1);
 }

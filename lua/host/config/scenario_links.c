@@ -56,8 +56,7 @@ static void expand_number(struct tc_reader *r)
     lua_createtable(r->L, 0, 2);
     lua_insert(r->L, -2);
     lua_setfield(r->L, -2, "seconds");
-    lua_pushliteral(r->L, "constant");
-    lua_setfield(r->L, -2, "model");
+    tc_lua_set_text(r->L, "model", "constant");
 }
 
 const char *tc_model_push(struct tc_reader *r, int table, const char *path, const char *key, const char *expected)

@@ -220,16 +220,6 @@ static json_t *print_summary(const struct tc_arguments *a, const json_t *result)
     return gravest;
 }
 
-static void point_latest(const char *dir)
-{
-    char link[TC_SUBPATH_MAX];
-    const char *name = strrchr(dir, '/');
-    if (!name)
-        return;
-    (void)snprintf(link, sizeof link, "%.*s/latest", (int)(name - dir), dir);
-    (void)tc_out_link(link, name + 1, NULL);
-}
-
 /* JUnit is green only if the command is, so an error stands for a failure that no run shows. */
 static int write_junit(const char *path, const json_t *result, const json_t *shown, struct tc_error *err)
 {
@@ -256,7 +246,7 @@ int tc_command_show_runs(const struct tc_arguments *a, const json_t *result, str
     json_t *gravest = print_summary(a, result);
     json_auto_t *shown = is_walk ? json_pack("[O*]", gravest) : json_copy((json_t *)outcomes);
     struct tc_ci ci = {0};
-    point_latest(tc_json_string(json_array_get(shown, json_array_size(shown) - 1), "directory"));
+    tc_out_point_latest(tc_json_string(json_array_get(shown, json_array_size(shown) - 1), "directory"));
     if (tc_json_has(result, "missing"))
         printf("missing   %s\n", tc_json_string(result, "missing"));
     printf("all runs  %s/index.html\n", out_dir);

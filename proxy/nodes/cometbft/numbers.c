@@ -8,12 +8,6 @@
 #define SECOND_NS UINT64_C(1000000000)
 #define DAY_NS    (86400 * SECOND_NS)
 
-static bool has_prefix(struct tc_slice text, const char *with)
-{
-    const size_t len = strlen(with);
-    return text.len >= len && memcmp(text.data, with, len) == 0;
-}
-
 static bool read_unit(struct tc_slice *text, uint64_t *unit_ns)
 {
     static const struct {
@@ -23,7 +17,7 @@ static bool read_unit(struct tc_slice *text, uint64_t *unit_ns)
         {"ns", 1},           {"us", 1000},    {"\xc2\xb5s", 1000}, /* the micro sign, and the letter mu */
         {"\xce\xbcs", 1000}, {"ms", 1000000}, {"s", SECOND_NS},    {"m", 60 * SECOND_NS}, {"h", 3600 * SECOND_NS}};
     for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
-        if (!has_prefix(*text, units[i].name))
+        if (!tc_slice_has_prefix(*text, units[i].name))
             continue;
         const size_t len = strlen(units[i].name);
         *text = tc_slice_after(*text, len);
@@ -49,7 +43,7 @@ static bool read_duration_part(struct tc_slice *text, uint64_t *ns)
 {
     uint64_t whole, unit_ns, fraction = 0, scale = 1;
     size_t digits = read_digits(text, &whole);
-    if (has_prefix(*text, ".")) {
+    if (tc_slice_has_prefix(*text, ".")) {
         *text = tc_slice_after(*text, 1);
         for (; text->len > 0 && text->data[0] >= '0' && text->data[0] <= '9'; digits++) {
             if (scale < 1000000) { /* further digits are ignored */
@@ -70,7 +64,7 @@ bool tc_cometbft_duration(struct tc_slice text, uint64_t *ns)
     uint64_t part_ns;
     struct tc_slice digits = text;
     *ns = 0;
-    if (has_prefix(text, "+"))
+    if (tc_slice_has_prefix(text, "+"))
         text = digits = tc_slice_after(text, 1);
     if (read_digits(&digits, ns) > 0 && digits.len == 0) { /* nanoseconds without a unit */
         *ns = *ns > DAY_NS ? DAY_NS : *ns;
@@ -88,8 +82,11 @@ bool tc_cometbft_duration(struct tc_slice text, uint64_t *ns)
 bool tc_cometbft_integer(struct tc_slice text, uint64_t *value)
 {
     static const char digits[] = "0123456789abcdef";
-    const size_t base = has_prefix(text, "0x") ? 16 : has_prefix(text, "0o") ? 8 : has_prefix(text, "0b") ? 2 : 10;
-    const size_t first = base == 10 ? has_prefix(text, "+") : 2;
+    const size_t base = tc_slice_has_prefix(text, "0x")   ? 16
+                        : tc_slice_has_prefix(text, "0o") ? 8
+                        : tc_slice_has_prefix(text, "0b") ? 2
+                                                          : 10;
+    const size_t first = base == 10 ? tc_slice_has_prefix(text, "+") : 2;
     *value = 0;
     for (size_t i = first; i < text.len; i++) {
         const char *digit = memchr(digits, tolower(text.data[i]), base);

@@ -114,12 +114,6 @@ static bool is_blank(uint8_t byte)
     return byte == ' ' || byte == '\t' || byte == '\r';
 }
 
-static bool has_prefix(struct tc_slice text, const char *with)
-{
-    const size_t len = strlen(with);
-    return text.len >= len && memcmp(text.data, with, len) == 0;
-}
-
 static bool is_any_word(struct tc_slice text, const char *const words[static 6])
 {
     bool found = false;
@@ -214,7 +208,7 @@ static void advance(struct reader *r, size_t len)
 
 static bool take(struct reader *r, const char *word)
 {
-    const bool found = has_prefix(r->rest, word);
+    const bool found = tc_slice_has_prefix(r->rest, word);
     advance(r, found ? strlen(word) : 0);
     return found;
 }
@@ -247,15 +241,15 @@ static bool skip_gaps(struct reader *r)
 /* Takes a string of any of the four kinds. Returns what stands between its quotation marks. */
 static struct tc_slice take_string(struct reader *r)
 {
-    const bool has_escapes = has_prefix(r->rest, "\"");
+    const bool has_escapes = tc_slice_has_prefix(r->rest, "\"");
     const char *const three = has_escapes ? "\"\"\"" : "'''";
-    const bool is_long = has_prefix(r->rest, three);
+    const bool is_long = tc_slice_has_prefix(r->rest, three);
     const char *const marks = is_long ? three : three + 2;
     take(r, marks);
     if (is_long && !take(r, "\r\n"))
         take(r, "\n");
     const struct tc_slice begin = r->rest;
-    while (r->rest.len > 0 && !has_prefix(r->rest, marks) && (is_long || !is_at_any(r, "\n")))
+    while (r->rest.len > 0 && !tc_slice_has_prefix(r->rest, marks) && (is_long || !is_at_any(r, "\n")))
         advance(r, has_escapes && is_at_any(r, "\\") ? 2 : 1);
     const struct tc_slice text = {begin.data, begin.len - r->rest.len};
     while (is_at_any(r, three)) /* the text may end with marks of its own */
@@ -310,7 +304,7 @@ static int read_scalar(struct reader *r, const char *name)
     if (!key)
         return 0;
     r->values->in_file |= UINT64_C(1) << (key - keys);
-    const bool has_escapes = has_prefix(written, "\"") && text.len > 0 && memchr(text.data, '\\', text.len);
+    const bool has_escapes = tc_slice_has_prefix(written, "\"") && text.len > 0 && memchr(text.data, '\\', text.len);
     if ((!has_escapes || join_lines(r->values, &text)) && set_value(r->values, key, text))
         return 0;
     return tc_error_set(r->err, TC_EUSAGE, "line %u: %s: expected %s, found %.*s", before.line, name,

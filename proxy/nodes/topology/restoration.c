@@ -157,19 +157,11 @@ static bool check_peers(const struct tc_restoration *restoration, const struct t
 
 /* ---- heights ---- */
 
-static uint64_t find_height(const struct tc_topology *map)
-{
-    uint64_t height = 0;
-    for (uint16_t node = 0; node < map->node_count; node++)
-        height = map->nodes[node].height > height ? map->nodes[node].height : height;
-    return height;
-}
-
 /* Each replica must get a block that was made after turncoat left. One that lagged before must only go on. */
 static uint64_t find_goal(const struct tc_restoration *restoration, uint16_t node)
 {
     const uint64_t height = restoration->before->nodes[node].height;
-    if (height + LAG_BLOCKS < find_height(restoration->before))
+    if (height + LAG_BLOCKS < tc_topology_height(restoration->before))
         return height + !restoration->may_idle;
     return restoration->first_height + !restoration->may_idle;
 }
@@ -185,11 +177,11 @@ static bool check_heights(const struct tc_restoration *restoration, const struct
             continue;
         if (culprits.count == 0 && height == 0)
             tc_text_add(text, "%s does not tell its height any more", was->name);
-        else if (culprits.count == 0 && height == find_height(now))
+        else if (culprits.count == 0 && height == tc_topology_height(now))
             tc_text_add(text, "the chain stands still at height %" PRIu64, height);
         else if (culprits.count == 0)
             tc_text_add(text, "%s is at height %" PRIu64 ", and the chain at %" PRIu64, was->name, height,
-                        find_height(now));
+                        tc_topology_height(now));
         add_culprit(&culprits, node);
     }
     add_advice(text, before, &culprits);
@@ -217,8 +209,8 @@ static void describe_match(const struct tc_restoration *restoration, const struc
 {
     const struct tc_topology *before = restoration->before;
     tc_text_add(text, "all nodes have their peers");
-    if (find_height(now) > 0)
-        tc_text_add(text, ", and the chain is at height %" PRIu64, find_height(now));
+    if (tc_topology_height(now) > 0)
+        tc_text_add(text, ", and the chain is at height %" PRIu64, tc_topology_height(now));
     for (uint16_t node = 0; before->has_validator_set && node < before->replica_count; node++) {
         const struct tc_topology_node *validator = &before->nodes[node];
         const uint64_t power = find_power(now, validator);
@@ -247,7 +239,7 @@ bool tc_restoration_check(struct tc_restoration *restoration, const struct tc_to
 {
     assert(now->replica_count == restoration->before->replica_count);
     if (!restoration->has_begun)
-        restoration->first_height = find_height(now);
+        restoration->first_height = tc_topology_height(now);
     restoration->has_begun = restoration->first_height > 0;
     const bool is_restored = check_reach(restoration->before, now, text) && check_powers(restoration, now, text) &&
                              check_peers(restoration, now, text) && check_heights(restoration, now, text);

@@ -48,6 +48,14 @@ uint64_t tc_topology_total_power(const struct tc_topology *map)
     return total;
 }
 
+uint64_t tc_topology_height(const struct tc_topology *map)
+{
+    uint64_t height = 0;
+    for (uint16_t node = 0; node < map->node_count; node++)
+        height = map->nodes[node].height > height ? map->nodes[node].height : height;
+    return height;
+}
+
 const char *tc_topology_role_name(enum tc_topology_role role)
 {
     static const char *const names[] = {[TC_TOPOLOGY_PEER] = "peer",

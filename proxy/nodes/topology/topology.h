@@ -82,6 +82,8 @@ const struct tc_topology_link *tc_topology_find_link(const struct tc_topology *m
 
 /* The sum of the validators' powers. */
 uint64_t tc_topology_total_power(const struct tc_topology *map);
+/* The greatest height of a node. */
+uint64_t tc_topology_height(const struct tc_topology *map);
 
 /* "validator", "sentry" and so on. Static. */
 const char *tc_topology_role_name(enum tc_topology_role role);

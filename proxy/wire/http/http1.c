@@ -5,11 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool begins_with(struct tc_slice text, const char *word)
-{
-    return text.len >= strlen(word) && memcmp(text.data, word, strlen(word)) == 0;
-}
-
 /* ---- patterns for scripted requests ---- */
 
 static int keep_pattern(struct tc_transport *t, const struct tc_http1_message *request)
@@ -38,7 +33,7 @@ static int make_request(const struct tc_transport *t, const struct tc_http_call 
         const struct tc_http1_pattern *kept = &t->patterns[i];
         if (kept->head.len > 0 && tc_slices_equal(tc_bytes_slice(&kept->path), call->path))
             return tc_http1_rewrite(tc_bytes_slice(&kept->head), NULL, 0, call->body, kept->coding, out);
-        if (begins_with(tc_bytes_slice(&kept->head), "POST ")) {
+        if (tc_slice_has_prefix(tc_bytes_slice(&kept->head), "POST ")) {
             head = tc_bytes_slice(&kept->head);
             coding = kept->coding;
         }
@@ -89,8 +84,8 @@ struct tc_http1_post *tc_http1_add_post(struct tc_transport *t, struct tc_slice 
         last = &(*last)->next;
     *last = post;
     t->post_count++;
-    post->is_head = begins_with(start, "HEAD ");
-    post->is_connect = begins_with(start, "CONNECT ");
+    post->is_head = tc_slice_has_prefix(start, "HEAD ");
+    post->is_connect = tc_slice_has_prefix(start, "CONNECT ");
     return post;
 }
 

@@ -34,17 +34,10 @@ static void keep_signature_model(const json_t *signatures, json_t *run)
     append_note(run, TC_NOTE_SIGNATURE_MODEL, tc_buf_get(&key), tc_buf_get(&text));
 }
 
-/* The text at this index of a run's list; "" if there is none. */
-static const char *get_text(const json_t *run, const char *list, size_t index)
-{
-    const json_t *text = json_array_get(json_object_get(run, list), index);
-    return json_is_string(text) ? json_string_value(text) : "";
-}
-
 static void keep_note(const json_t *run_result, size_t index, json_t *run)
 {
     const enum tc_note_kind kind = tc_json_note_kind(run_result, index);
-    const char *text = get_text(run_result, "notes", index);
+    const char *text = tc_json_string_at(run_result, "notes", index);
     switch (kind) {
     case TC_NOTE_VIRTUAL_TIME:
     case TC_NOTE_NO_TRACE: /* Every run of their world has these. */
