@@ -185,10 +185,7 @@ static void read_options(struct tc_reader *r, struct tc_protocol_file *file, str
     tc_read_choice(r, table, "link", "message_id", ids, 2, &id);
     link->message_id = (enum tc_message_id)id;
     tc_read_string(r, table, "link", "pubsub", link->pubsub, sizeof link->pubsub);
-    if (lua_getfield(r->L, table, "keep_ids") != LUA_TNIL && !lua_isboolean(r->L, -1))
-        tc_read_mistake(r, "link.keep_ids", "true or false", lua_gettop(r->L));
-    link->keeps_ids = lua_toboolean(r->L, -1);
-    lua_pop(r->L, 1);
+    link->keeps_ids = tc_read_flag(r, table, "keep_ids", "link.keep_ids", "true or false");
     if (tc_read_string(r, table, "link", "compression", format, sizeof format) &&
         !(link->compression = tc_compression_find(format)))
         tc_read_fail(r, "link.compression", "link.compression: expected %s, found \"%s\"", tc_compression_names,

@@ -217,3 +217,12 @@ bool tc_read_table(struct tc_reader *r, int table, const char *path, const char 
     lua_pop(r->L, 1);
     return false;
 }
+
+bool tc_read_flag(struct tc_reader *r, int table, const char *key, const char *place, const char *expected)
+{
+    if (lua_getfield(r->L, table, key) != LUA_TNIL && !lua_isboolean(r->L, -1))
+        tc_read_mistake(r, place, expected, -1);
+    const bool is_set = lua_toboolean(r->L, -1);
+    lua_pop(r->L, 1);
+    return is_set;
+}

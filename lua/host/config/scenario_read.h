@@ -66,6 +66,8 @@ bool tc_read_choice(struct tc_reader *r, int table, const char *path, const char
 /* quarantine.c: likewise for a date such as "2027-03-01". */
 bool tc_read_date(struct tc_reader *r, int table, const char *key, char to[static 11]);
 
+/* The boolean under `key`; false if it is missing. Another value is a mistake at the path `place`. */
+bool tc_read_flag(struct tc_reader *r, int table, const char *key, const char *place, const char *expected);
 /* Pushes the table under `key` and returns true; nothing is pushed otherwise. */
 bool tc_read_table(struct tc_reader *r, int table, const char *path, const char *key, const char *expected);
 

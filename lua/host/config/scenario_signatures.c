@@ -42,10 +42,7 @@ static void read_hidden(struct tc_reader *r, int table, struct tc_signature_mode
 
 static void read_cache(struct tc_reader *r, int table, struct tc_signature_model *to)
 {
-    if (lua_getfield(r->L, table, "cache") != LUA_TNIL && !lua_isboolean(r->L, -1))
-        tc_read_mistake(r, PATH ".cache", "true or false", -1);
-    to->has_cache = lua_toboolean(r->L, -1);
-    lua_pop(r->L, 1);
+    to->has_cache = tc_read_flag(r, table, "cache", PATH ".cache", "true or false");
 }
 
 static void read_own_scheme(struct tc_reader *r, int table, struct tc_signature_model *to)

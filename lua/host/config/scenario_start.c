@@ -262,17 +262,6 @@ static const char *read_name(struct tc_reader *r, int table, const char *path, c
     return tc_read_string(r, table, path, key, name, sizeof name) && name[0] ? read_text(r, table, path, key) : NULL;
 }
 
-static bool read_flag(struct tc_reader *r, int table, const char *path, const char *key)
-{
-    char expected[64];
-    snprintf(expected, sizeof expected, "true or false for %s", key);
-    if (lua_getfield(r->L, table, key) != LUA_TNIL && !lua_isboolean(r->L, -1))
-        tc_read_mistake(r, path, expected, -1);
-    const bool is_set = lua_toboolean(r->L, -1);
-    lua_pop(r->L, 1);
-    return is_set;
-}
-
 static bool is_plain_name(const char *name, size_t len_max)
 {
     const size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
@@ -307,8 +296,8 @@ static void read_mount(struct tc_reader *r, const char *path, struct tc_mount_sp
     mount->source = read_name(r, table, path, "source");
     mount->volume = read_name(r, table, path, "volume");
     mount->content = read_text(r, table, path, "content");
-    mount->is_read_only = read_flag(r, table, path, "read_only");
-    mount->is_memory = read_flag(r, table, path, "memory");
+    mount->is_read_only = tc_read_flag(r, table, "read_only", path, "true or false for read_only");
+    mount->is_memory = tc_read_flag(r, table, "memory", path, "true or false for memory");
     if (!mount->target || mount->target[0] != '/')
         tc_read_fail(r, path, "mounts: expected an absolute path as target, found %s",
                      mount->target ? mount->target : "nothing");
@@ -456,7 +445,7 @@ static void read_side(struct tc_reader *r, struct tc_start_spec *owner)
     read_process(r, table, path, &side);
     side.name = read_name(r, table, path, "name");
     side.host = read_name(r, table, path, "host");
-    side.is_optional = read_flag(r, table, path, "optional");
+    side.is_optional = tc_read_flag(r, table, "optional", path, "true or false for optional");
     if (tc_read_integer(r, table, path, "awaits", 1, 65535, &port))
         side.needed_port = (uint16_t)port;
     if (!side.directory[0])
@@ -506,7 +495,7 @@ static void read_step(struct tc_reader *r, struct tc_cluster_spec *spec)
     tc_start_read(r, table, "setup", step);
     tc_read_choice(r, table, "setup", "runs", times, sizeof times / sizeof *times, &runs);
     step->runs = (enum tc_step_runs)runs;
-    step->is_optional = read_flag(r, table, "setup", "optional");
+    step->is_optional = tc_read_flag(r, table, "optional", "setup", "true or false for optional");
     if (!tc_start_is_given(step))
         tc_read_fail(r, "setup", "setup[%u]: expected a start or an image, found neither", spec->setup_count);
     if (step->ready[0] || (runs != TC_RUNS_THROUGHOUT && (step->ready_port || step->healthy.count > 0)))
@@ -568,8 +557,8 @@ void tc_start_check(struct tc_reader *r, int cluster, struct tc_cluster_spec *sp
         check_order(r, spec);
     tc_read_choice(r, cluster, "", "network", networks, 2, &network);
     spec->network = (enum tc_cluster_network)network;
-    spec->skips_images =
-        lua_getfield(r->L, cluster, "images") != LUA_TNIL && !read_flag(r, cluster, "images", "images");
+    spec->skips_images = lua_getfield(r->L, cluster, "images") != LUA_TNIL &&
+                         !tc_read_flag(r, cluster, "images", "images", "true or false for images");
     lua_pop(r->L, 1);
     if (!r->code && spec->start && started > 0)
         tc_read_fail(r, "replicas",

@@ -3,19 +3,10 @@
 
 #include <string.h>
 
-static bool read_flag(struct tc_reader *r, int table, const char *path, const char *key, const char *expected)
-{
-    if (lua_getfield(r->L, table, key) != LUA_TNIL && !lua_isboolean(r->L, -1))
-        tc_read_mistake(r, path, expected, -1);
-    const bool is_set = lua_toboolean(r->L, -1);
-    lua_pop(r->L, 1);
-    return is_set;
-}
-
 void tc_votes_read(struct tc_reader *r, int table, const char *path, struct tc_cluster_node *node)
 {
-    node->is_follower = read_flag(r, table, path, "follower", "true or false for follower");
-    node->is_expendable = read_flag(r, table, path, "expendable", "true or false for expendable");
+    node->is_follower = tc_read_flag(r, table, "follower", path, "true or false for follower");
+    node->is_expendable = tc_read_flag(r, table, "expendable", path, "true or false for expendable");
 }
 
 void tc_followers_count(struct tc_reader *r, struct tc_cluster_spec *spec)

@@ -393,15 +393,6 @@ static void check_suite_keys(struct tc_reader *r)
     refuse_keys(r, 1, (const char *const[]){"map", NULL}, "a meaning only in", TC_SUITE_PROBE);
 }
 
-static bool read_flag(struct tc_reader *r, const char *key)
-{
-    if (lua_getfield(r->L, 1, key) != LUA_TNIL && !lua_isboolean(r->L, -1))
-        tc_read_mistake(r, key, "true or false", -1);
-    const bool value = lua_toboolean(r->L, -1);
-    lua_pop(r->L, 1);
-    return value;
-}
-
 static void read_untested(struct tc_reader *r, struct tc_suite *s)
 {
     static const char expected[] = "a table like { [\"power-loss\"] = \"it needs virtual time\" }";
@@ -450,7 +441,7 @@ static int read_suite(lua_State *L)
     tc_read_integer(r, 1, "", "repeats", 0, TC_SUITE_REPEATS_MAX, &repeats);
     s->repeats = (uint32_t)repeats;
     read_untested(r, s);
-    s->has_fresh_seeds = read_flag(r, "fresh_seeds");
+    s->has_fresh_seeds = tc_read_flag(r, 1, "fresh_seeds", "fresh_seeds", "true or false");
     if (tc_read_string(r, 1, "", "findings", s->findings, sizeof s->findings))
         join_path(r, s->path, "findings", s->findings);
     if (tc_read_string(r, 1, "", "quarantine", s->quarantine, sizeof s->quarantine))
