@@ -3,7 +3,6 @@
 #include "proxy/base/random.h"
 
 #define ONE          UINT64_C(65536)
-#define SECOND_NS    UINT64_C(1000000000)
 #define TIMEOUT_NS   UINT64_C(200000000) /* what Linux adds to a round trip before it sends a packet again */
 #define PACKET_BYTES 1448                /* of a TCP packet on Ethernet */
 #define RETRIES_MAX  4                   /* a packet is lost at most so many times in a row */
@@ -99,7 +98,7 @@ uint64_t tc_link_latency_most_ns(const struct tc_link_conditions *c)
 
 static uint64_t get_transfer_ns(size_t bytes, uint64_t bytes_per_s)
 {
-    const unsigned __int128 time_ns = (unsigned __int128)bytes * SECOND_NS / bytes_per_s;
+    const unsigned __int128 time_ns = (unsigned __int128)bytes * TC_SECOND_NS / bytes_per_s;
     return time_ns > UINT64_MAX ? UINT64_MAX : (uint64_t)time_ns;
 }
 

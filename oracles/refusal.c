@@ -6,7 +6,6 @@
 #include <string.h>
 
 #define NOT_EXECUTED 126 /* a shell exits with this or 127 if it cannot start its command */
-#define SIGNALLED    128 /* and with this plus the signal that ended its command */
 
 void tc_refusal_record_start(struct tc_refusal *refusal, const struct tc_observation *start, bool is_wiped)
 {
@@ -56,7 +55,7 @@ enum tc_excuse_kind tc_refusal_find_excuse(const struct tc_refusal *refusal, con
     const bool is_empty = refusal->erased_by == TC_WIPE || refusal->erased_by == TC_JOIN;
     const int status = is_exit ? failure->exit.status : 1;
     *words = has_text ? failure->text : failure->exit.message ? failure->exit.message : "";
-    if (!refusal->erased_by || failure->kind == TC_OBS_PANICKED || status < 0 || status >= SIGNALLED ||
+    if (!refusal->erased_by || failure->kind == TC_OBS_PANICKED || status < 0 || status >= TC_STATUS_SIGNALLED ||
         failure->exit.is_endless || is_raised_by_runtime(*words) || (is_empty && has_panicked))
         return TC_EXCUSE_KINDS;
     if (status > 0 && status < NOT_EXECUTED && **words && refusal->erased_by != TC_JOIN)

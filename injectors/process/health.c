@@ -9,8 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SECOND_NS     UINT64_C(1000000000)
-#define FIRST_WAIT_NS (SECOND_NS / 10)
+#define FIRST_WAIT_NS (TC_SECOND_NS / 10)
 #define TRY_S         10 /* after which a command that hangs is ended */
 
 static volatile sig_atomic_t trying; /* the process of the command */
@@ -49,7 +48,7 @@ static void repeat_command(char *const *arguments, uint64_t interval_ns, int rep
     int last = -1;
     for (uint64_t wait_ns = FIRST_WAIT_NS; last != 0; wait_ns *= 2) {
         wait_ns = wait_ns < interval_ns ? wait_ns : interval_ns;
-        nanosleep(&(struct timespec){(time_t)(wait_ns / SECOND_NS), (long)(wait_ns % SECOND_NS)}, NULL);
+        nanosleep(&(struct timespec){(time_t)(wait_ns / TC_SECOND_NS), (long)(wait_ns % TC_SECOND_NS)}, NULL);
         const int code = try_command(arguments);
         if (code != 0 && code != last)
             dprintf(STDERR_FILENO, "turncoat: the health check ended with exit code %d%s\n", code,

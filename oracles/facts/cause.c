@@ -13,7 +13,6 @@
 #define WORD_WIDTH 40  /* a word of more characters is data */
 #define HEX_BYTES  4   /* so is one of this many hexadecimal digits */
 #define CUT_BYTES  500 /* a longer message may have been cut, at a word that depends on its numbers */
-#define SIGNALLED  128 /* a shell exits with this plus the signal that ended its command */
 #define SIGNAL_MAX 31
 
 #define SIGNS "+/_-.'" /* base64, paths and host names are one word each, so that one digit removes all of it */
@@ -193,8 +192,10 @@ void tc_crash_signature(const struct tc_crash *crash, char *signature, size_t si
         tc_text_add(&out, " %08x", (unsigned)(tc_random_mix_text(0, whole) & UINT32_MAX));
     } else if (t.len > 0 || !crash->has_status) {
         tc_text_add(&out, "%s", whole);
-    } else if (crash->status < 0 || (crash->status > SIGNALLED && crash->status <= SIGNALLED + SIGNAL_MAX)) {
-        tc_text_add(&out, "signal %lld", crash->status < 0 ? -(long long)crash->status : crash->status - SIGNALLED);
+    } else if (crash->status < 0 ||
+               (crash->status > TC_STATUS_SIGNALLED && crash->status <= TC_STATUS_SIGNALLED + SIGNAL_MAX)) {
+        tc_text_add(&out, "signal %lld",
+                    crash->status < 0 ? -(long long)crash->status : crash->status - TC_STATUS_SIGNALLED);
     } else {
         tc_text_add(&out, "exit code %d", crash->status);
     }

@@ -24,10 +24,9 @@
 #include "oracles/facts/pace.h"
 #include "oracles/judge/live.h"
 
-#define SECOND_NS       UINT64_C(1000000000)
-#define PATIENCE_MIN_NS (2 * SECOND_NS)
-#define PATIENCE_TIMERS 4                /* view timers */
-#define FIRST_WAIT_NS   (10 * SECOND_NS) /* least limit for the first decision: replicas start and connect */
+#define PATIENCE_MIN_NS (2 * TC_SECOND_NS)
+#define PATIENCE_TIMERS 4                   /* view timers */
+#define FIRST_WAIT_NS   (10 * TC_SECOND_NS) /* least limit for the first decision: replicas start and connect */
 #define SLOW_FACTOR     3
 #define SLOW_WINDOWS    3   /* in a row, to begin or end a slowdown */
 #define SLOW_TIMER_PART 8   /* a slowdown also adds at least this part of the view timer */
@@ -273,7 +272,7 @@ static bool is_slow_window(struct tc_health *h, enum pace_kind kind, double valu
 /* A window lasts a second, or until it has a decision. */
 static void update_pace(struct tc_health *h, uint64_t now_ns)
 {
-    if (now_ns < h->window.time_ns + SECOND_NS)
+    if (now_ns < h->window.time_ns + TC_SECOND_NS)
         return;
     const struct totals now = sum_totals(h, now_ns), then = h->window;
     if (now.decisions == then.decisions)

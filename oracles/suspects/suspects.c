@@ -7,7 +7,6 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define SECOND_NS   UINT64_C(1000000000)
 #define BALLOTS_MIN 8  /* in a window */
 #define FRESH_AFTER 10 /* windows */
 
@@ -34,7 +33,7 @@ struct tc_suspects *tc_suspects_new(const struct tc_protocol *protocol, const st
     if (!s)
         return NULL;
     s->window.n = env->cluster->n;
-    s->end_ns = SECOND_NS;
+    s->end_ns = TC_SECOND_NS;
     s->poll = tc_poll_new(protocol, env);
     s->detector = tc_detector_new(s->window.n);
     if (s->poll && s->detector)
@@ -95,7 +94,7 @@ static bool advance(struct tc_suspects *s, uint64_t settled_ns)
     const uint64_t next_ns = oldest_ns < settled_ns ? oldest_ns : settled_ns;
     if (is_full)
         end_window(s);
-    s->end_ns = (next_ns / SECOND_NS + 1) * SECOND_NS;
+    s->end_ns = (next_ns / TC_SECOND_NS + 1) * TC_SECOND_NS;
     return is_full;
 }
 

@@ -20,6 +20,11 @@
  * skips that. jansson's json_auto_t does the same for a reference. */
 #define TC_AUTO(type) __attribute__((cleanup(type##_free))) struct type
 
+#define TC_STATUS_INCONCLUSIVE 3   /* turncoat's exit code if a claim stays open */
+#define TC_STATUS_INTERRUPTED  130 /* and after an interruption */
+#define TC_STATUS_SIGNALLED    128 /* a shell or an engine exits with this plus the signal that ended its command */
+
+#define TC_SECOND_NS         UINT64_C(1000000000)
 #define TC_NEVER_NS          UINT64_MAX
 #define TC_STATUS_UNKNOWN    256                 /* in place of an exit code that only another process was told */
 #define TC_REPLICAS_MAX      128                 /* replicas are nodes 0 … n-1 */

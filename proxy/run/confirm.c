@@ -11,8 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define INTERRUPTED 130 /* exit code */
-
 static bool is_distrusted(const char *dir)
 {
     struct tc_error err = {0};
@@ -66,14 +64,14 @@ void tc_run_confirm_live(const struct tc_run_request *request, struct tc_run_res
     const int status = run_live(request, &outcome, &live, result->dir, &err);
     if (status == 0)
         tc_run_print_line("live run  ", live.dir);
-    if (status == 0 && outcome.status == TC_VIOLATED && live.exit_code != INTERRUPTED) {
+    if (status == 0 && outcome.status == TC_VIOLATED && live.exit_code != TC_STATUS_INTERRUPTED) {
         tc_run_print_line("VIOLATED   live, too: ", outcome.findings[0].text);
         *result = live;
         return;
     }
     tc_out_point_latest(result->dir); /* `latest` names the run that gave the exit code */
-    if (status == TC_EINTERRUPTED || live.exit_code == INTERRUPTED)
-        result->exit_code = INTERRUPTED;
+    if (status == TC_EINTERRUPTED || live.exit_code == TC_STATUS_INTERRUPTED)
+        result->exit_code = TC_STATUS_INTERRUPTED;
     else if (status < 0 || outcome.doubt[0])
         tc_run_print_line("INCONCLUSIVE  the live run could not tell: ", status < 0 ? err.text : outcome.doubt);
     else

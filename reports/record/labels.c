@@ -11,7 +11,6 @@
 
 #define HELD      64                   /* windows that wait for their labels */
 #define BYTES_MAX ((uint64_t)60 << 20) /* of the file, so that it can be read again */
-#define SECOND_NS UINT64_C(1000000000)
 
 struct held {
     struct tc_suspects_window window;
@@ -131,7 +130,7 @@ void tc_labels_add(struct tc_labels *l, const struct tc_suspects_window *window)
     *h = (struct held){.window = *window};
     l->end_ns = window->end_ns;
     for (uint32_t i = 0; i < window->n; i++)
-        if (take_pending(&l->pending[i], window->end_ns / SECOND_NS))
+        if (take_pending(&l->pending[i], window->end_ns / TC_SECOND_NS))
             tc_nodeset_add(&h->labelled, i);
     if (!l->config.traitors || tc_nodeset_empty(l->config.traitors))
         write_oldest(l);
@@ -157,7 +156,7 @@ void tc_labels_decide(struct tc_labels *l, const struct tc_decision *d)
         !tc_nodeset_has(l->config.traitors, replica))
         return;
     if (d->time_ns >= l->end_ns) {
-        add_pending(&l->pending[replica], d->time_ns / SECOND_NS);
+        add_pending(&l->pending[replica], d->time_ns / TC_SECOND_NS);
         return;
     }
     for (uint64_t i = l->added; i > l->written; i--) {

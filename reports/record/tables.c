@@ -12,7 +12,6 @@
 #define LATENCY_DECISIONS 100u  /* decisions for each point of the latency plot, if they occur within a second */
 #define BINS_MAX          1000u /* rows of one series; more would only slow the picture down */
 #define RARE_ROWS         12u   /* least number of rows for a run with rare decisions */
-#define SECOND_NS         UINT64_C(1000000000)
 
 static void write_table(struct tc_recorder *r, const char *name, struct tc_buf *table)
 {
@@ -56,7 +55,7 @@ static void add_rate(struct tc_buf *t, double rate)
  * has a decision on average, or the run is too short. */
 static size_t rare_stride(const struct tc_metrics_bucket *all, size_t count, uint64_t bucket_ns, uint64_t wanted)
 {
-    const size_t second = bucket_ns > 0 && bucket_ns < SECOND_NS ? SECOND_NS / bucket_ns : 1;
+    const size_t second = bucket_ns > 0 && bucket_ns < TC_SECOND_NS ? TC_SECOND_NS / bucket_ns : 1;
     uint64_t decisions = 0;
     for (size_t i = 0; i < count; i++)
         decisions += all[i].decisions;

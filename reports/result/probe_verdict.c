@@ -6,9 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define INCONCLUSIVE 3
-#define INTERRUPTED  130
-#define CELL_RANKS   5
+#define CELL_RANKS 5
 
 /* The answers of questions, or the statuses of cells, in the order of a sum. The last row is for any other word. */
 struct word {
@@ -124,10 +122,11 @@ static int choose_exit(const json_t *result, int ended)
     struct tc_parts parts = {0};
     tc_parts_add(&parts, TC_PART_HELD, false, tc_probe_has_answers(result));
     tc_parts_add(&parts, TC_PART_UNTESTED, false, tc_probe_count(result, TC_ROW_NOT_RUN));
-    tc_parts_add(&parts, TC_PART_OPEN, false, tc_probe_count(result, TC_ROW_INCONCLUSIVE) + (ended == INCONCLUSIVE));
+    tc_parts_add(&parts, TC_PART_OPEN, false,
+                 tc_probe_count(result, TC_ROW_INCONCLUSIVE) + (ended == TC_STATUS_INCONCLUSIVE));
     tc_parts_add(&parts, TC_PART_VIOLATED, false, tc_probe_count(result, TC_ROW_VIOLATED));
-    tc_parts_add(&parts, TC_PART_INTERRUPTED, false, ended == INTERRUPTED);
-    if (ended && ended != INCONCLUSIVE && ended != INTERRUPTED)
+    tc_parts_add(&parts, TC_PART_INTERRUPTED, false, ended == TC_STATUS_INTERRUPTED);
+    if (ended && ended != TC_STATUS_INCONCLUSIVE && ended != TC_STATUS_INTERRUPTED)
         tc_parts_add_error(&parts, ended);
     tc_parts_add(&parts, TC_PART_ERROR, false, tc_probe_count(result, TC_ROW_ERROR));
     return tc_parts_exit_code(&parts);

@@ -7,15 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SECOND UINT64_C(1000000000)
-
 static void set_defaults(struct tc_scenario *s)
 {
     memset(s, 0, sizeof *s);
     tc_scenario_cluster_defaults(&s->cluster, &s->load);
-    s->phase_ns[TC_RUN_BEFORE] = 2 * SECOND;
-    s->phase_ns[TC_RUN_DURING] = 5 * SECOND;
-    s->phase_ns[TC_RUN_AFTER] = 2 * SECOND;
+    s->phase_ns[TC_RUN_BEFORE] = 2 * TC_SECOND_NS;
+    s->phase_ns[TC_RUN_DURING] = 5 * TC_SECOND_NS;
+    s->phase_ns[TC_RUN_AFTER] = 2 * TC_SECOND_NS;
     s->max_wait_ns = TC_NEVER_NS;
     s->traitors_max = -1;
     s->expect_evidence = TC_EXPECT_UNSET;

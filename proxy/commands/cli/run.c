@@ -25,9 +25,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SECOND_NS     UINT64_C(1000000000)
-#define INTERRUPTED   130              /* exit code of an interrupted run */
-#define PROXY_WAIT_NS (10 * SECOND_NS) /* timeout for the first decision; less if --duration is shorter */
+#define PROXY_WAIT_NS (10 * TC_SECOND_NS) /* timeout for the first decision; less if --duration is shorter */
 
 bool tc_command_has_color(const struct tc_arguments *a)
 {
@@ -85,7 +83,7 @@ int tc_command_apply_times(const struct tc_arguments *a, struct tc_scenario *sce
         result = tc_arguments_time_ns(a, TC_OPTION_AFTER, phase_ns[TC_RUN_AFTER], &phase_ns[TC_RUN_AFTER], err);
     if (result == 0)
         result = tc_arguments_time_ns(a, TC_OPTION_MAX_WAIT, scenario->max_wait_ns, &scenario->max_wait_ns, err);
-    if (result == 0 && tc_arguments_has(a, TC_OPTION_MAX_WAIT) && scenario->max_wait_ns > 86400 * SECOND_NS)
+    if (result == 0 && tc_arguments_has(a, TC_OPTION_MAX_WAIT) && scenario->max_wait_ns > 86400 * TC_SECOND_NS)
         return tc_error_set(err, TC_EUSAGE, "--max-wait expects at most 86400s, found %s",
                             a->values[TC_OPTION_MAX_WAIT]);
     scenario->is_during_given |= tc_arguments_has(a, TC_OPTION_DURING) || tc_arguments_has(a, TC_OPTION_DURATION);
@@ -321,7 +319,8 @@ int tc_command_apply_virtual(const struct tc_arguments *a, struct tc_run_request
     int result = date ? tc_virtual_parse_date(date, &request->date_s, err) : 0;
     if (result == 0)
         result = tc_arguments_time_ns(a, TC_OPTION_POLL, 0, &request->poll_ns, err);
-    if (result == 0 && tc_arguments_has(a, TC_OPTION_POLL) && (request->poll_ns < 1000 || request->poll_ns > SECOND_NS))
+    if (result == 0 && tc_arguments_has(a, TC_OPTION_POLL) &&
+        (request->poll_ns < 1000 || request->poll_ns > TC_SECOND_NS))
         return tc_error_set(err, TC_EUSAGE, "--poll expects 1us to 1s, found %s", a->values[TC_OPTION_POLL]);
     if (result == 0 && tc_arguments_has(a, TC_OPTION_ENVIRONMENT))
         result = tc_repeat_load_environment(a->values[TC_OPTION_ENVIRONMENT], request, err);
@@ -492,7 +491,7 @@ static int run_demo_part(const struct tc_arguments *a, const char *scenario_name
     if (result < 0)
         return result;
     snprintf(report, 600, "%s/report.html", outcome.dir);
-    if (outcome.exit_code == INTERRUPTED)
+    if (outcome.exit_code == TC_STATUS_INTERRUPTED)
         return tc_error_set(err, TC_EINTERRUPTED, "interrupted");
     if (outcome.exit_code != expected_exit)
         return tc_error_set(err, TC_EINTERNAL, "demo run %s: expected exit code %d, found %d; see %s", scenario_name,

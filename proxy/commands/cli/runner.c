@@ -30,9 +30,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SHARDS_MAX   100000
-#define FOLDER_MAX   340 /* bytes of OUT/FOLDER; the directories of runs lie below it */
-#define INCONCLUSIVE 3
+#define SHARDS_MAX 100000
+#define FOLDER_MAX 340 /* bytes of OUT/FOLDER; the directories of runs lie below it */
 
 static const struct tc_test_source *const sources[] = {
     &tc_list_source, &tc_cells_source, &tc_probe_source, &tc_draws_source, &tc_suite_source, &tc_sweep_source, NULL,
@@ -236,7 +235,7 @@ static int publish_result(const struct command *c, json_t *result, struct tc_err
         missing = find_unmerged_failure(c);
     tc_json_set_text(result, "missing", missing);
     if (missing && has_passed) {
-        tc_json_set(result, "exit", json_integer(INCONCLUSIVE));
+        tc_json_set(result, "exit", json_integer(TC_STATUS_INCONCLUSIVE));
         tc_json_set_text(result, "verdict", tc_json_has(result, "verdict") ? "inconclusive" : NULL);
     }
     if (tc_json_is(result, "source", tc_cells_source.name)) /* the runs' own results have the verdict */

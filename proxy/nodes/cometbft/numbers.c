@@ -5,17 +5,21 @@
 #include <ctype.h>
 #include <string.h>
 
-#define SECOND_NS UINT64_C(1000000000)
-#define DAY_NS    (86400 * SECOND_NS)
+#define DAY_NS (86400 * TC_SECOND_NS)
 
 static bool read_unit(struct tc_slice *text, uint64_t *unit_ns)
 {
     static const struct {
         const char *name;
         uint64_t ns;
-    } units[] = {
-        {"ns", 1},           {"us", 1000},    {"\xc2\xb5s", 1000}, /* the micro sign, and the letter mu */
-        {"\xce\xbcs", 1000}, {"ms", 1000000}, {"s", SECOND_NS},    {"m", 60 * SECOND_NS}, {"h", 3600 * SECOND_NS}};
+    } units[] = {{"ns", 1},
+                 {"us", 1000},
+                 {"\xc2\xb5s", 1000}, /* the micro sign, and the letter mu */
+                 {"\xce\xbcs", 1000},
+                 {"ms", 1000000},
+                 {"s", TC_SECOND_NS},
+                 {"m", 60 * TC_SECOND_NS},
+                 {"h", 3600 * TC_SECOND_NS}};
     for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
         if (!tc_slice_has_prefix(*text, units[i].name))
             continue;

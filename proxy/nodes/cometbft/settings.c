@@ -8,7 +8,6 @@
 #include <ctype.h>
 #include <string.h>
 
-#define SECOND_NS UINT64_C(1000000000)
 #define NAME_MAX  64 /* largest name of a section or key */
 #define DEPTH_MAX 64 /* of nested lists and tables */
 
@@ -40,13 +39,13 @@ const struct tc_node_files tc_cometbft_files = {
 };
 
 static const struct values defaults = {
-    .propose = 3 * SECOND_NS,
-    .prevote = SECOND_NS,
-    .precommit = SECOND_NS,
-    .commit = SECOND_NS,
-    .propose_delta = SECOND_NS / 2,
-    .prevote_delta = SECOND_NS / 2,
-    .precommit_delta = SECOND_NS / 2,
+    .propose = 3 * TC_SECOND_NS,
+    .prevote = TC_SECOND_NS,
+    .precommit = TC_SECOND_NS,
+    .commit = TC_SECOND_NS,
+    .propose_delta = TC_SECOND_NS / 2,
+    .prevote_delta = TC_SECOND_NS / 2,
+    .precommit_delta = TC_SECOND_NS / 2,
     .empty_blocks = true,
     .pex = true,
     .strict_book = true,

@@ -3,8 +3,6 @@
 #include <assert.h>
 #include <signal.h>
 
-#define SIGNALLED 128 /* a shell, or a program that handles the signal, adds its number to this */
-
 static bool is_stop_signal(int number)
 {
     return number == SIGTERM || number == SIGINT || number == SIGHUP;
@@ -25,7 +23,7 @@ static struct tc_exit_verdict judge_status(const struct tc_exit_facts *facts)
         return (struct tc_exit_verdict){TC_EXIT_UNKNOWN, "its exit code could not be read"};
     if (status == 0)
         return (struct tc_exit_verdict){TC_EXIT_UNKNOWN, "it exited with code 0, by itself or at a signal"};
-    if (!is_stop_signal(-status) && !is_stop_signal(status - SIGNALLED))
+    if (!is_stop_signal(-status) && !is_stop_signal(status - TC_STATUS_SIGNALLED))
         return (struct tc_exit_verdict){TC_EXIT_CRASHED, ""};
     if (facts->may_be_probed)
         return (struct tc_exit_verdict){TC_EXIT_UNKNOWN, "its operator or a failed liveness probe stopped it"};

@@ -8,7 +8,6 @@
 
 #define GREETING  "turncoat "
 #define LINES_MAX 1000 /* that a login may print before the script runs */
-#define SIGNALLED 128  /* an engine adds the number of the signal to this */
 
 const struct tc_way_class *tc_way_of(enum tc_way way)
 {
@@ -37,7 +36,8 @@ int tc_way_status(long long code)
 {
     if (code < 0 || code > UINT8_MAX)
         return TC_STATUS_UNKNOWN;
-    return code > SIGNALLED && code < SIGNALLED + 32 ? (int)(SIGNALLED - code) : (int)code;
+    return code > TC_STATUS_SIGNALLED && code < TC_STATUS_SIGNALLED + 32 ? (int)(TC_STATUS_SIGNALLED - code)
+                                                                         : (int)code;
 }
 
 /* `head` may read more than it prints, so nothing else is sent until the relay has answered. */

@@ -13,7 +13,6 @@
 #define BURSTS_MAX   256                /* that wait for one node */
 #define ANSWER_MAX   ((size_t)32 << 20) /* bytes of a response */
 #define TIMEOUT_MS   10000L
-#define SECOND_NS    UINT64_C(1000000000)
 #define STREAM_COUNT 3
 
 struct burst {
@@ -137,7 +136,7 @@ static void end_call(struct tc_sender *s, struct call *call)
 /* Queues what is due, and returns when more is. What is over a second late is left out. */
 static uint64_t run_stream(struct tc_sender *s, struct stream *stream, uint64_t now_ns)
 {
-    if (stream->next_ns < now_ns && now_ns - stream->next_ns > SECOND_NS)
+    if (stream->next_ns < now_ns && now_ns - stream->next_ns > TC_SECOND_NS)
         stream->next_ns = now_ns;
     for (; stream->next_ns <= now_ns; stream->next_ns += stream->period_ns) {
         queue_burst(&s->nodes[stream->turns++ % s->node_count], stream->burst, BURSTS_MAX / 2);
@@ -232,7 +231,7 @@ int tc_sender_add_burst(struct tc_sender *s, uint16_t node, enum tc_errand_kind 
 int tc_sender_list_mempools(struct tc_sender *s, struct tc_error *err)
 {
     const uint64_t now_ns = tc_loop_clock_ns();
-    if (s->listed_ns > 0 && now_ns - s->listed_ns < SECOND_NS)
+    if (s->listed_ns > 0 && now_ns - s->listed_ns < TC_SECOND_NS)
         return 0;
     s->listed_ns = now_ns;
     const int rc = wake_sender(s, err);

@@ -10,8 +10,6 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#define INCONCLUSIVE 3 /* exit code */
-
 static struct tc_run_outcome *last; /* in shared memory, since a world may run in another process */
 
 static struct tc_run_outcome *get_empty_outcome(void)
@@ -45,7 +43,8 @@ const struct tc_run_outcome *tc_triage_run(struct tc_run_request request, struct
     int status = tc_run(&request, result, err);
     if (status == 0 && result->exit_code == tc_error_exit(TC_EINTERRUPTED))
         status = tc_error_set(err, TC_EINTERRUPTED, "interrupted");
-    const bool has_failed = status == 0 && result->exit_code > INCONCLUSIVE && request.outcome->finding_count == 0;
+    const bool has_failed =
+        status == 0 && result->exit_code > TC_STATUS_INCONCLUSIVE && request.outcome->finding_count == 0;
     if (has_failed && request.outcome->doubt[0])
         status = tc_error_set(err, TC_EINTERNAL, "%s", request.outcome->doubt);
     else if (has_failed || (status == 0 && !request.outcome->is_finished))

@@ -26,8 +26,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define SECOND_NS UINT64_C(1000000000)
-
 /* In memory that a worker shares with the pool. */
 struct signs {
     _Atomic uint64_t beat_ns;
@@ -296,7 +294,7 @@ bool tc_workers_wait(struct tc_workers *pool, uint64_t wait_ns, struct tc_worker
         if (pool->interrupts != interrupts || now_ns >= until_ns)
             break;
         const uint64_t sleep_ns = wake_ns > now_ns ? wake_ns - now_ns : 0;
-        const struct timespec sleep = {(time_t)(sleep_ns / SECOND_NS), (long)(sleep_ns % SECOND_NS)};
+        const struct timespec sleep = {(time_t)(sleep_ns / TC_SECOND_NS), (long)(sleep_ns % TC_SECOND_NS)};
         (void)ppoll(&(struct pollfd){.fd = pool->signals, .events = POLLIN}, 1, wake_ns == TC_NEVER_NS ? NULL : &sleep,
                     NULL);
     }

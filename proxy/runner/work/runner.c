@@ -9,9 +9,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define SECOND_NS   UINT64_C(1000000000)
-#define PROGRESS_NS (SECOND_NS / 4)  /* between two lines of progress on a terminal */
-#define LOG_NS      (60 * SECOND_NS) /* and in a log, since some CI services end a silent job */
+#define PROGRESS_NS (TC_SECOND_NS / 4)  /* between two lines of progress on a terminal */
+#define LOG_NS      (60 * TC_SECOND_NS) /* and in a log, since some CI services end a silent job */
 
 /* ---- for the sources ---- */
 

@@ -7,7 +7,6 @@
 
 #define SHUTDOWN_NS UINT64_C(500000000) /* from a complaint to the exit */
 #define AT_ONCE_NS  UINT64_C(50000000)  /* from any other line to the exit */
-#define SIGNALLED   128                 /* a shell exits with this plus the signal that ended its command */
 
 enum weight { ROUTINE, NEUTRAL, COMPLAINT, ERROR, FATAL };
 
@@ -112,7 +111,7 @@ void tc_last_words_read(struct tc_last_words *w, struct tc_slice line, uint64_t 
 
 const char *tc_last_words_choose(const struct tc_last_words *w, int status, uint64_t now_ns)
 {
-    const int number = status < 0 ? -status : status - SIGNALLED;
+    const int number = status < 0 ? -status : status - TC_STATUS_SIGNALLED;
     const bool is_sudden = number > 0 && number <= SIGSYS && number != SIGABRT;
     for (size_t i = 0; i < w->count; i++)
         if (w->lines[i].weight == FATAL)

@@ -12,9 +12,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define SECOND_NS     UINT64_C(1000000000)
-#define LATE_PARTS    10000           /* a wait may end late by this part of the outage, or by a second */
-#define REST_AFTER_NS (3 * SECOND_NS) /* the last decisions are read first */
+#define LATE_PARTS    10000              /* a wait may end late by this part of the outage, or by a second */
+#define REST_AFTER_NS (3 * TC_SECOND_NS) /* the last decisions are read first */
 
 static void add_routes(struct tc_outage *outage, const struct tc_live_port *port, uint32_t n)
 {
@@ -49,7 +48,7 @@ static void begin_outage(const struct tc_live *live, const struct tc_outage_view
     outage->nodes = view->nodes;
     outage->late_ns = 0;
     if (!view->is_exact && tc_nodeset_count(&view->nodes) + 1 >= n)
-        outage->late_ns = part_ns > SECOND_NS ? part_ns : SECOND_NS;
+        outage->late_ns = part_ns > TC_SECOND_NS ? part_ns : TC_SECOND_NS;
 }
 
 /* Moves a time that is still to come to the next multiple of the step. */

@@ -10,8 +10,6 @@
 #include "proxy/nodes/driver/homes.h"
 #include "recognise.h"
 
-#define SECOND_NS UINT64_C(1000000000)
-
 static int parse_line(const struct tc_protocol *protocol, struct tc_slice line, struct tc_arena *arena,
                       struct tc_observation *out, struct tc_error *err)
 {
@@ -53,5 +51,6 @@ const struct tc_driver tc_cometbft_driver = {
     .resign_line = "State sync failed",
     .polls_per_timeout = 60, /* its reactor has a ticker of 100 µs */
     /* By default it makes a block a second, and its nodes dial again five to eight seconds after a cut. */
-    .phase_ns = {[TC_RUN_BEFORE] = 3 * SECOND_NS, [TC_RUN_DURING] = 10 * SECOND_NS, [TC_RUN_AFTER] = 10 * SECOND_NS},
+    .phase_ns =
+        {[TC_RUN_BEFORE] = 3 * TC_SECOND_NS, [TC_RUN_DURING] = 10 * TC_SECOND_NS, [TC_RUN_AFTER] = 10 * TC_SECOND_NS},
 };

@@ -13,8 +13,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define INCONCLUSIVE 3
-
 /* ---- batches ---- */
 
 void tc_probe_add(struct tc_campaign *campaign, const struct tc_attack_kind *kind, struct tc_test_batch batch)
@@ -207,7 +205,7 @@ static json_t *conclude(struct tc_campaign *campaign)
     if (tc_json_has(sum, "ended"))
         tc_probe_end_early(result, (int)tc_json_integer(sum, "ended"), tc_json_string(sum, "error"));
     if (lost || tc_json_has(sum, "missing"))
-        tc_probe_end_early(result, INCONCLUSIVE, lost ? lost : tc_json_string(sum, "missing"));
+        tc_probe_end_early(result, TC_STATUS_INCONCLUSIVE, lost ? lost : tc_json_string(sum, "missing"));
     tc_json_share(result, sum, "run unfit unrestored");
     TC_JSON_EACH (note, json_object_get(sum, "notes")) {
         if (!json_object_get(notes, json_string_value(note)))

@@ -9,8 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define INCONCLUSIVE 3
-
 json_t *tc_probe_make_words(const json_t *spec, enum tc_probe_run kind, const char *attack)
 {
     json_t *words = json_copy(json_object_get(spec, "words"));
@@ -82,10 +80,10 @@ void tc_probe_fail_run(const struct tc_job *job, const struct tc_job_run *run, c
 {
     TC_AUTO(tc_buf) unfit = {0};
     char dir[TC_SUBPATH_MAX];
-    const int usual = run->result ? INCONCLUSIVE : tc_error_exit(TC_EINTERNAL);
+    const int usual = run->result ? TC_STATUS_INCONCLUSIVE : tc_error_exit(TC_EINTERNAL);
     if (tc_job_is_stopped())
         return;
-    tc_probe_end_early(outcome, run->exit_code > INCONCLUSIVE ? run->exit_code : usual,
+    tc_probe_end_early(outcome, run->exit_code > TC_STATUS_INCONCLUSIVE ? run->exit_code : usual,
                        tc_probe_get_error(run, "a run ended before its first question"));
     tc_json_set(outcome, "run", tc_json_text(name));
     snprintf(dir, sizeof dir, "%s/%s", job->dir, name);

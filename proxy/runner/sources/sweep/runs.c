@@ -15,7 +15,6 @@
 
 #define KEPT_MAX     16                /* directories of runs that fail the sweep; as many of other marked runs */
 #define MEASURES_MAX ((size_t)1 << 20) /* bytes */
-#define INCONCLUSIVE 3
 
 struct test {
     uint32_t point, nth_seed;
@@ -67,10 +66,11 @@ static json_t *make_run(const struct tc_job *job, struct tc_error *err)
     tc_argv_add(words, "--drop-logs", NULL);
     (void)snprintf(dir, sizeof dir, "%s/runs/%" PRId64, job->dir, tc_json_integer(job->tests, "number"));
     tc_job_run(job, words, dir, &made);
-    const bool is_judged = made.exit_code <= INCONCLUSIVE && made.result;
+    const bool is_judged = made.exit_code <= TC_STATUS_INCONCLUSIVE && made.result;
     const json_t *entry = is_judged ? tc_index_entry(made.result) : NULL;
     const json_t *file = is_judged ? tc_json_load(dir, TC_MEASURES_FILE, MEASURES_MAX, &(struct tc_error){0}) : NULL;
-    const int exit_code = is_judged || made.exit_code > INCONCLUSIVE ? made.exit_code : tc_error_exit(TC_EINTERNAL);
+    const int exit_code =
+        is_judged || made.exit_code > TC_STATUS_INCONCLUSIVE ? made.exit_code : tc_error_exit(TC_EINTERNAL);
     json_t *run =
         json_pack("{s:s, s:i, s:o, s:o}", "verdict", entry ? tc_json_string(entry, "verdict") : "error", "exit",
                   exit_code, "text", entry ? tc_json_text(tc_json_string(entry, "text")) : explain_error(&made),
@@ -157,9 +157,9 @@ static void finish_bisection(const struct tc_campaign *campaign, const struct te
     tc_json_set(run, "measures", measures);
     json_object_set(run, "trials", test->trials);
     if (!has_value && !tc_json_true(run, "fails")) { /* the question has no answer */
-        const json_t *allowed = json_array_get(json_object_get(campaign->spec, "allowed"), INCONCLUSIVE);
+        const json_t *allowed = json_array_get(json_object_get(campaign->spec, "allowed"), TC_STATUS_INCONCLUSIVE);
         tc_json_set(run, "verdict", json_string("inconclusive"));
-        tc_json_set(run, "exit", json_integer(INCONCLUSIVE));
+        tc_json_set(run, "exit", json_integer(TC_STATUS_INCONCLUSIVE));
         tc_json_set(run, "fails", json_boolean(!json_is_true(allowed)));
         tc_json_set(run, "text",
                     json_string(strcmp(found, "none") == 0
@@ -201,7 +201,7 @@ static void continue_bisection(struct tc_campaign *campaign, struct test *test, 
     } else {
         test->high = test->step;
     }
-    if (code > INCONCLUSIVE || (!test->best && !has_data)) {
+    if (code > TC_STATUS_INCONCLUSIVE || (!test->best && !has_data)) {
         finish_bisection(campaign, test, run, "unknown");
     } else if (!test->best || test->low == b->steps) {
         finish_bisection(campaign, test, run, test->best ? "most" : "none");
@@ -243,7 +243,7 @@ static json_t *describe_run(const struct tc_campaign *campaign, const struct tc_
     json_array_extend(words, json_object_get(end->tests, "words"));
     tc_argv_write(words, repeat, sizeof repeat);
     const int64_t code = tc_json_integer(run, "exit");
-    const bool is_sought = s->bisection.name[0] && !has_conditions(s) && code <= INCONCLUSIVE;
+    const bool is_sought = s->bisection.name[0] && !has_conditions(s) && code <= TC_STATUS_INCONCLUSIVE;
     const bool is_allowed = json_is_true(json_array_get(json_object_get(campaign->spec, "allowed"), (size_t)code));
     tc_json_set(run, "seed", json_sprintf("0x%08" PRIx64, get_seed(campaign, end->owner)));
     tc_json_set(run, "fails", json_boolean(code != 0 && !is_allowed && !is_sought));

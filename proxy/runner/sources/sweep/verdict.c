@@ -6,7 +6,6 @@
 
 #include <stdlib.h>
 
-#define INTERRUPTED 130
 #define SAMPLES_MAX 128
 
 static json_t *summarise_measure(const json_t *runs, const char *label)
@@ -73,12 +72,12 @@ int tc_sweep_judge(json_t *result, int ended)
         tc_buf_format(&sentence, " (%zu expected or allowed)", tolerated);
     tc_json_set(result, "exit", json_integer(code));
     tc_json_set(result, "verdict",
-                json_string(code == 0             ? "holds"
-                            : code == 1           ? "violated"
-                            : code == 2           ? "threshold"
-                            : code == 3           ? "inconclusive"
-                            : code == INTERRUPTED ? "interrupted"
-                                                  : "error"));
+                json_string(code == 0                       ? "holds"
+                            : code == 1                     ? "violated"
+                            : code == 2                     ? "threshold"
+                            : code == 3                     ? "inconclusive"
+                            : code == TC_STATUS_INTERRUPTED ? "interrupted"
+                                                            : "error"));
     tc_json_set(result, "sentence", tc_json_take_text(&sentence));
     return code;
 }
