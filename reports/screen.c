@@ -73,7 +73,7 @@ static size_t count_unfinished(const char *bytes, size_t len)
 
 static void escape_text(struct stream *s, const char *bytes, size_t len, struct tc_buf *clean)
 {
-    struct tc_buf all = {0};
+    TC_AUTO(tc_buf) all = {0};
     tc_buf_bytes(&all, s->rest, s->rest_len);
     tc_buf_bytes(&all, bytes, len);
     s->rest_len = count_unfinished(tc_buf_get(&all), all.len);
@@ -88,7 +88,6 @@ static void escape_text(struct stream *s, const char *bytes, size_t len, struct 
         from = at + 1;
     }
     clean->failed |= all.failed;
-    tc_buf_free(&all);
 }
 
 /* GitHub's runner obeys a line that begins with "::" after any blanks, those beyond ASCII too, or contains "##[". */

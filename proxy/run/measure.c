@@ -90,7 +90,7 @@ int tc_measures_report(const struct tc_metrics *metrics, const struct tc_sweep_s
 {
     if (sweep->entry_count == 0)
         return 0;
-    json_t *file = json_pack("{s:[], s:[]}", "measures", "holds");
+    json_auto_t *file = json_pack("{s:[], s:[]}", "measures", "holds");
     int status = 0;
     for (const struct tc_sweep_entry *e = sweep->entries; e < sweep->entries + sweep->entry_count && status == 0; e++) {
         struct tc_measure_spec measure = {0};
@@ -116,6 +116,5 @@ int tc_measures_report(const struct tc_metrics *metrics, const struct tc_sweep_s
     }
     if (status == 0)
         status = tc_json_save(dir, TC_MEASURES_FILE, file, err);
-    json_decref(file);
     return status;
 }

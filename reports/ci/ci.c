@@ -119,7 +119,7 @@ void tc_ci_add_run(struct tc_ci *ci, const char *dir)
     struct tc_error err = {0};
     if (tc_ci_system() == TC_CI_NONE)
         return;
-    json_t *result = tc_result_read(dir, &err), *entry = result ? tc_index_entry(result) : NULL;
+    json_auto_t *result = tc_result_read(dir, &err), *entry = result ? tc_index_entry(result) : NULL;
     const int64_t code = tc_json_integer(entry, "exit");
     json_t *item = entry ? tc_ci_add(ci, code == 0                  ? TC_CI_PASSED
                                          : code == 3 || code == 130 ? TC_CI_UNSURE
@@ -135,8 +135,6 @@ void tc_ci_add_run(struct tc_ci *ci, const char *dir)
         copy_details(item, result);
         add_findings(ci, item, result, dir);
     }
-    json_decref(entry);
-    json_decref(result);
 }
 
 /* The runner reads the file when the step has ended; other commands of the step may have written to it. */

@@ -96,9 +96,6 @@ bool tc_results_repeat(const json_t *a, const json_t *b, char why[static TC_MISM
     for (size_t i = 0; i < sizeof members / sizeof *members; i++)
         if (!is_member_equal(a, b, members[i][0], members[i][1], why))
             return false;
-    json_t *left = list_phases(a), *right = list_phases(b);
-    const bool result = is_equal(left, right, "phases", "phases", why);
-    json_decref(left);
-    json_decref(right);
-    return result;
+    json_auto_t *left = list_phases(a), *right = list_phases(b);
+    return is_equal(left, right, "phases", "phases", why);
 }

@@ -126,7 +126,7 @@ static json_t *add_gates(struct tc_doc *root, const char *out_dir, const json_t 
 static void add_head(struct tc_doc *root, const struct tc_index_runs *runs, const json_t *gates)
 {
     struct choices verdicts;
-    json_t *others = json_array();
+    json_auto_t *others = json_array();
     const size_t count = json_array_size(runs->list);
     struct tc_doc *title = tc_doc_title(tc_doc_headline(root, &(struct tc_headline){0}));
     if (runs->left_out > 0) {
@@ -144,7 +144,6 @@ static void add_head(struct tc_doc *root, const struct tc_index_runs *runs, cons
     if (json_array_size(others) > 0 && json_array_size(others) < count)
         tc_doc_styled(root, TC_DOC_PARAGRAPH, "fine", "Outside of gates:");
     count_choices(others, "verdict", &verdicts);
-    json_decref(others);
     sort_choices(&verdicts);
     struct tc_doc *figures = tc_doc_styled(root, TC_DOC_GROUP, "figures", NULL);
     for (size_t i = 0; i < verdicts.count; i++) {

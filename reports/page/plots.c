@@ -253,15 +253,13 @@ static void set_plot_text(json_t *made, const char *name, const struct tc_protoc
 
 static json_t *prepare_plot(const char *dir, const struct plot *plot, const json_t *result)
 {
-    struct tc_buf table = {0};
+    TC_AUTO(tc_buf) table = {0};
     struct tc_error err = {0};
     char path[64];
     snprintf(path, sizeof path, "plots/%s", plot->table);
     int rc = tc_out_read(dir, path, TABLE_MAX, &table, &err);
-    if (rc == TC_ENOT_FOUND || (rc == 0 && table.len == 0)) {
-        tc_buf_free(&table);
+    if (rc == TC_ENOT_FOUND || (rc == 0 && table.len == 0))
         return NULL; /* an empty series is left out */
-    }
     json_t *made = json_object();
     json_object_set_new(made, "name", json_string(plot->name));
     const struct tc_protocol *protocol = tc_words_protocol(result);
@@ -272,7 +270,6 @@ static json_t *prepare_plot(const char *dir, const struct plot *plot, const json
         rc = write_script(dir, plot, result, tc_buf_get(&table), &err);
     if (rc != 0)
         json_object_set_new(made, "error", tc_json_text(err.text));
-    tc_buf_free(&table);
     return made;
 }
 

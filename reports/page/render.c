@@ -121,13 +121,11 @@ static void draw_timeline(const char *dir, json_t *result, const json_t *plots, 
 void tc_report_sequence(const char *dir, struct tc_buf *text)
 {
     struct tc_error err = {0};
-    json_t *result = tc_result_read(dir, &err), *lanes = NULL;
+    json_auto_t *result = tc_result_read(dir, &err), *lanes = NULL;
     struct tc_sequence *s = result ? read_sequence(dir, result, &lanes, NULL) : NULL;
     if (s)
         tc_sequence_text(s, text);
     tc_sequence_free(s);
-    json_decref(lanes);
-    json_decref(result);
 }
 
 int tc_render(const char *dir, json_t *result, struct tc_error *err)

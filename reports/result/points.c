@@ -75,7 +75,7 @@ void tc_sweep_add_measure(const json_t *point, const json_t *measure, struct tc_
     const char *unit = tc_json_string(measure, "unit");
     const size_t runs = json_array_size(json_object_get(point, "runs"));
     const int digits = *tc_json_string(measure, "statistic") ? 3 : 9; /* a bisection finds a value that can be set */
-    struct tc_buf least = {0}, most = {0};
+    TC_AUTO(tc_buf) least = {0}, most = {0};
     if (!tc_json_has(item, "median")) {
         tc_buf_add(median, "?");
         return;
@@ -90,8 +90,6 @@ void tc_sweep_add_measure(const json_t *point, const json_t *measure, struct tc_
     if ((size_t)tc_json_integer(item, "known") < runs)
         tc_buf_format(spread, "%sin %d of %zu runs", spread->len ? ", " : "", (int)tc_json_integer(item, "known"),
                       runs);
-    tc_buf_free(&least);
-    tc_buf_free(&most);
 }
 
 void tc_sweep_add_question(const json_t *result, struct tc_buf *out)

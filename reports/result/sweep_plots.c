@@ -256,7 +256,7 @@ static bool add_point(struct picture *p, const json_t *point, size_t colour)
 static size_t add_line(struct picture *p, size_t line, struct tc_buf *command)
 {
     static const int shapes[] = {7, 5, 9, 13, 11};
-    struct tc_buf title = {0};
+    TC_AUTO(tc_buf) title = {0};
     size_t colours = 0, known = 0;
     TC_JSON_EACH (item, json_object_get(p->result, "variables")) {
         if (!is_of_lines(p, item))
@@ -279,7 +279,6 @@ static size_t add_line(struct picture *p, size_t line, struct tc_buf *command)
             colour, line, p->x.has_names ? "points" : "linespoints", colour, dash + 1, shapes[line % 5]);
         add_quoted(command, tc_buf_get(&title));
     }
-    tc_buf_free(&title);
     return len;
 }
 

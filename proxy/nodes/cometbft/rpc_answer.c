@@ -386,7 +386,7 @@ static json_t *parse_answer(const struct tc_rpc *rpc, struct tc_slice body, json
 int tc_rpc_answer(struct tc_rpc *rpc, struct tc_slice body, tc_rpc_tell_fn *tell, void *self, struct tc_error *err)
 {
     json_error_t why = {.text = ""};
-    json_t *answer = parse_answer(rpc, body, &why);
+    json_auto_t *answer = parse_answer(rpc, body, &why);
     int rc = 0;
     rpc->report = tell;
     rpc->report_self = self;
@@ -395,7 +395,6 @@ int tc_rpc_answer(struct tc_rpc *rpc, struct tc_slice body, tc_rpc_tell_fn *tell
         retry_later(rpc, 1);
     else
         rc = read_result(rpc, json_object_get(answer, "result"));
-    json_decref(answer);
     report_losses(rpc);
     if (rc != 0)
         retry_later(rpc, MALFORMED_TRIES);

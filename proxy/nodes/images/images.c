@@ -189,11 +189,10 @@ static int read_dockerfile(struct tc_container_spec *container, const char *cont
     char *text = tc_image_read(AT_FDCWD, path, &len, err);
     if (!text)
         return TC_EUSAGE;
-    json_t *args = json_object();
+    json_auto_t *args = json_object();
     set_variables(args, container->build.args);
     const int status = tc_dockerfile_read((struct tc_slice){(const uint8_t *)text, len}, container->build.target, args,
                                           settings, &mistake);
-    json_decref(args);
     free(text);
     if (status < 0)
         return tc_error_set(err, status, "%s:%s", path, mistake.text);
@@ -268,7 +267,7 @@ static int find_image(const struct tc_cluster_spec *spec, struct tc_container_sp
 static int resolve_start(const struct tc_cluster_spec *spec, struct tc_start_spec *start, struct tc_error *err)
 {
     struct tc_container_spec *container = &start->container;
-    json_t *settings = NULL;
+    json_auto_t *settings = NULL;
     const bool has_image = tc_start_has_image(start);
     if (container->is_resolved || (!has_image && container->entrypoint.count == 0))
         return 0;
@@ -277,7 +276,6 @@ static int resolve_start(const struct tc_cluster_spec *spec, struct tc_start_spe
         status = apply_settings(start, settings, err);
     if (status == 0)
         status = set_command(start, settings, err);
-    json_decref(settings);
     container->is_resolved = status == 0;
     if (status == 0)
         return 0;

@@ -130,7 +130,7 @@ static int await_tool(const struct reading *r, pid_t pid, bool is_traced)
 static bool run_tool(struct reading *r, const char *const *words, struct tc_buf *output)
 {
     struct tc_error err = {0};
-    struct tc_buf errors = {0};
+    TC_AUTO(tc_buf) errors = {0};
     char *problem = r->problem;
     const bool is_program = words[0][0] == '.';
     const pid_t pid = fork();
@@ -148,7 +148,6 @@ static bool run_tool(struct reading *r, const char *const *words, struct tc_buf 
     else
         snprintf(problem, sizeof r->problem, "%s failed: %.*s", is_program ? "its copy" : words[0],
                  (int)strcspn(said, "\n"), said);
-    tc_buf_free(&errors);
     return false;
 }
 

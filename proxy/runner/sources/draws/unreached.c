@@ -149,7 +149,7 @@ static void add_folder(const struct entry *folder, const char *unit, struct entr
 
 void tc_code_list_unreached(struct tc_buf *code, json_t *program, struct tc_buf *out)
 {
-    struct tc_buf folders = {0};
+    TC_AUTO(tc_buf) folders = {0};
     uint64_t total = 0, reached = 0;
     const size_t block_count = code->len / sizeof(struct tc_code_block);
     const struct entry all = merge_blocks((void *)code->data, block_count);
@@ -173,6 +173,5 @@ void tc_code_list_unreached(struct tc_buf *code, json_t *program, struct tc_buf 
     if (folders.len > 0)
         tc_buf_format(out, "\nFiles that no run entered:\n%s", folders.data);
     tc_buf_add(out, "\n");
-    tc_buf_free(&folders);
     free(entries);
 }
