@@ -6,7 +6,6 @@
 #include "reports/replica_names.h"
 #include "window_parts.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #define LATENCY_DECISIONS 100u  /* decisions for each point of the latency plot, if they occur within a second */

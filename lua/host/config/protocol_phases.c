@@ -3,7 +3,6 @@
 #include "proxy/base/names.h"
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define NAME_MAX_LEN 24

@@ -7,7 +7,6 @@
 #include "proxy/base/words.h"
 #include "reports/out.h"
 #include "reports/result_read.h"
-#include "reports/screen.h"
 
 #include <dirent.h>
 #include <stdio.h>

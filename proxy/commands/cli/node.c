@@ -6,8 +6,6 @@
 #include "reference/node/node.h"
 #include "reference/replica/bugs.h"
 
-#include <stdlib.h>
-
 static int require_option(const struct tc_arguments *a, enum tc_option_id option, struct tc_error *err)
 {
     if (tc_arguments_has(a, option))

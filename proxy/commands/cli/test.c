@@ -12,7 +12,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define OPERATIONS_MAX 4096u /* operations of one execution; further ones are not counted */

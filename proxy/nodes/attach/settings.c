@@ -6,7 +6,6 @@
 #include "proxy/base/nodeset.h"
 #include "proxy/nodes/running/running.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,6 @@
 #include "proxy/base/words.h"
 #include "reports/findings/logged.h"
 #include "reports/result/result.h"
-#include "reports/result_read.h"
 #include "reports/steps.h"
 #include "reports/virtual.h"
 

@@ -6,7 +6,6 @@
 #include "proxy/base/shell.h"
 #include "proxy/run/run.h"
 #include "reports/failure.h"
-#include "reports/json.h"
 #include "reports/result_read.h"
 
 #include <dirent.h>

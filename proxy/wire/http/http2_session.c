@@ -2,7 +2,6 @@
 #include "http2_parts.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define STREAM_WINDOW     (1 << 20) /* bytes that a peer may send ahead of what was passed on */

@@ -1,7 +1,6 @@
 /* Processes: forwards events of the supervisor to the engine, and actions of the engine to the supervisor. */
 #include "internal.h"
 #include "proxy/base/names.h"
-#include "proxy/base/nodeset.h"
 #include "side.h"
 #include "upgrade.h"
 

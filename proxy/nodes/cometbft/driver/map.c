@@ -1,6 +1,5 @@
 #include "map_internal.h"
 
-#include "proxy/base/bytes.h"
 #include "proxy/nodes/cometbft/address.h"
 #include "proxy/nodes/cometbft/home.h"
 #include "proxy/nodes/cometbft/redial.h"

@@ -11,7 +11,6 @@
 
 #include <limits.h>
 #include <stdio.h>
-#include <string.h>
 
 #define RECOVERIES 4  /* the settings of lua/hunt/field_scan.lua */
 #define POINT_STEP 32 /* the plot gets a point whenever the runs have grown by one in so many */

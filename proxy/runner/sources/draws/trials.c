@@ -19,7 +19,6 @@
 #include "reports/json.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 

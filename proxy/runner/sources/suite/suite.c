@@ -3,7 +3,6 @@
 
 #include "proxy/base/formats.h"
 #include "proxy/base/shell.h"
-#include "proxy/base/words.h"
 #include "reports/findings/known.h"
 #include "reports/out.h"
 
