@@ -128,6 +128,17 @@ end
 ---@return any[] beginning at most `count` elements
 function lists.first(list, count) return table.move(list, 1, math.min(count, #list), 1, {}) end
 
+---@param list any[]
+---@param selector Selector gives a number or nil
+---@return number
+function lists.sum(list, selector)
+  local sum = 0
+  for _, number in ipairs(lists.map(list, selector)) do
+    sum = sum + number
+  end
+  return sum
+end
+
 ---At most `count` elements, from all over the list. The steps vary, so that a periodic list shows all its kinds.
 ---@param list any[]
 ---@param count integer
@@ -169,6 +180,17 @@ function lists.keys(map)
     keys[#keys + 1] = key
   end
   return keys
+end
+
+---Sets the entries of `from` in `to`.
+---@param to table
+---@param from table
+---@return table to
+function lists.assign(to, from)
+  for key, value in pairs(from) do
+    to[key] = value
+  end
+  return to
 end
 
 return lists

@@ -20,16 +20,7 @@ function nodes.refuse(where, format, ...) error({ text = where.at .. ": " .. for
 ---@param from table
 ---@param changes table?
 ---@return table
-function nodes.copy(from, changes)
-  local to = {}
-  for key, value in pairs(from) do
-    to[key] = value
-  end
-  for key, value in pairs(changes or {}) do
-    to[key] = value
-  end
-  return to
-end
+function nodes.copy(from, changes) return lists.assign(lists.assign({}, from), changes or {}) end
 
 ---@param node Node?
 ---@return boolean

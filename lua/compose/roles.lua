@@ -261,10 +261,7 @@ function roles.find_replicas(candidates)
   if #groups == 0 then group_by(candidates, get_program, groups) end
   for i = 1, #groups do -- a client may differ from the replicas only in that none names it
     local named = lists.filter(groups[i], function(container) return count_diallers(container, groups[i]) > 0 end)
-    local stems = {}
-    for _, container in ipairs(named) do
-      stems[get_stem(container)] = true
-    end
+    local stems = lists.set(lists.map(named, get_stem))
     if #named > 2 then
       table.insert(groups, lists.filter(groups[i], function(container) return stems[get_stem(container)] end))
     end

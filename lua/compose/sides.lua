@@ -33,12 +33,7 @@ local TIES = {
 
 local function list_parts(node) return { node, table.unpack(node.sides) } end
 
-local function has_part(node, fits)
-  for _, side in ipairs(node.sides) do
-    if fits(side) then return true end
-  end
-  return fits(node)
-end
+local function has_part(node, fits) return lists.any(node.sides, fits) or fits(node) end
 
 local function find_owner(plan, side)
   for _, is_tied in ipairs(TIES) do

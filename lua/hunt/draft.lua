@@ -6,9 +6,7 @@ local FAULTS_MAX = 8
 
 local kinds = {}
 for _, module in ipairs { "faults", "lies", "incidents" } do
-  for name, kind in pairs(schedule.use(module)) do
-    kinds[name] = kind
-  end
+  lists.assign(kinds, schedule.use(module))
 end
 
 ---What the faults of a run have in common, so that they meet: the replicas that they aim at, and the time.
@@ -86,10 +84,7 @@ end
 function Draft:inherit(parent)
   local cast = self.cast
   for _, f in ipairs(parent) do
-    local copy = {} -- a run may be drawn several times before a life takes it
-    for key, value in pairs(f) do
-      copy[key] = value
-    end
+    local copy = lists.assign({}, f) -- a run may be drawn several times before a life takes it
     local is_of_start = f.late or kinds[f[1]].is_setup
     if self.able[f[1]] and not is_of_start and #self.faults < FAULTS_MAX then table.insert(self.faults, copy) end
     cast.traitor = f.by or cast.traitor

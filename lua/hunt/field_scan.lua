@@ -188,9 +188,7 @@ local function add_lies(d, run, within)
       lasts = d.cast.time(d.r, { 3 }),
       by_signer = d.c.gossips and not d.c.tracks_peers or nil,
     }
-    for key, value in pairs(lie.change) do
-      f[key] = value
-    end
+    lists.assign(f, lie.change)
     -- a rare message may come only once, and where leaders take turns, its only receiver may be another
     if run.setting then
       f.at, f.ends, f.to, f.truth =

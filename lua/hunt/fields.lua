@@ -93,9 +93,7 @@ local function make_lie(c, f, m, draw, apply)
     if change then change.field = part.path end
     local lie = change and apply(c, f, m, change)
     if lie then
-      for key, value in pairs(change) do
-        f[key] = value
-      end
+      lists.assign(f, change)
       f.type = f.type or not (f.share or f.slots or f.hide) and m.type or nil
       f.state.fits = nil
       return lie

@@ -7,9 +7,7 @@ local try, get, recall = traitor.try, require "experiment.messages".get, traitor
 
 local lies = { parents = schedule.use "lies_parents" }
 lies.assemble = schedule.use "lies_assembled"
-for name, kind in pairs(fields.kinds) do
-  lies[name] = kind
-end
+lists.assign(lies, fields.kinds)
 
 local SENDS_MAX = 48 -- in one call, of the 256 that all faults share
 local USURPED_MAX = 32 -- proposals of one fault

@@ -153,10 +153,7 @@ local function skip_idle_decisions(faults)
   for _, f in ipairs(idle > 0 and faults or {}) do
     if type(f.at) == "number" then f.at = f.at - idle end
     if type(f.at) == "table" then
-      local event = {} -- other faults may share the table
-      for key, value in pairs(f.at) do
-        event[key] = value
-      end
+      local event = lists.assign({}, f.at) -- other faults may share the table
       f.at, event.decisions = event, event.decisions > idle and event.decisions - idle or nil
     end
   end

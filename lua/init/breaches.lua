@@ -47,9 +47,7 @@ local function ask_about_rules(model, findings)
   for _, rule in ipairs(rules) do
     local has_variants = findings[1].run.name ~= "watch" or preset == "hotstuff" -- the others need a fault
     local variant = has_variants and (VARIANTS[preset] or {})[rule]
-    for key, text in pairs(variant or { [rule == "leader" and "propose" or rule] = "false" }) do
-      changes[key] = text
-    end
+    lists.assign(changes, variant or { [rule == "leader" and "propose" or rule] = "false" })
   end
   local has_quorum = lists.find(rules, function(rule) return is_about_quorum(model, rule) end)
   local remedy = has_quorum and "state `members`, `powers` or `quorum`, or correct `says`" or "check `says`"

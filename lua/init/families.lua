@@ -207,10 +207,7 @@ end
 
 -- Adds the entries that name this program's phases, fields and types.
 local function adapt(model, preset)
-  local entries = {}
-  for key, text in pairs(preset.entries or {}) do
-    entries[key] = text
-  end
+  local entries = lists.assign({}, preset.entries or {})
   local fit = { title = preset.title, preset = preset.preset, entries = entries }
   local rules, phases = families.evaluate(fit), code.list(lists.map(model.votes, "phase"))
   local has_own_names = lists.find(model.votes, "stated") and code.list(rules.phases) ~= phases

@@ -13,11 +13,7 @@ local misfits = {}
 ---@param name string of a count in their reports
 ---@return integer
 function misfits.add_up(made, name)
-  local sum = 0
-  for _, run in ipairs(made) do
-    sum = sum + (run.report[name] or 0)
-  end
-  return sum
+  return lists.sum(made, function(run) return run.report[name] end)
 end
 
 -- A run ends at the first signature that does not verify with a key that it has.

@@ -30,13 +30,7 @@ local LINES_MAX, LINE_MAX = 40000, 4000 -- of one replica; bytes
 ---@field latency number? of its links; nil: not known
 ---@field report table what the experiment has reported
 
-local function add_sizes(sides)
-  local sum = 0
-  for _, side in ipairs(lists.filter(sides, recording.is_between_replicas)) do
-    sum = sum + side.size
-  end
-  return sum
-end
+local function add_sizes(sides) return lists.sum(lists.filter(sides, recording.is_between_replicas), "size") end
 
 ---If the replicas use both TCP and UDP, only the one that carries more bytes counts.
 ---@param segments string from host.trace or host.watch

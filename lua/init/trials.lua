@@ -214,10 +214,7 @@ local function judge(setup, model, names)
         and { key = key, text = finding.text:match("^[^;]*"), rule = finding.rule, finding = finding }
       or nil
   end
-  local cost = 0
-  for _, misfit in ipairs(found) do
-    cost = cost + COSTS[misfit.key]
-  end
+  local cost = lists.sum(found, function(misfit) return COSTS[misfit.key] end)
   return { model = model, made = made, misfits = found, findings = findings, cost = cost }
 end
 

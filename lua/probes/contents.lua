@@ -25,9 +25,7 @@ local absent = {} -- by series: why its message does not exist, once a scene has
 local function merge(...)
   local all = {}
   for _, part in ipairs { ... } do
-    for key, value in pairs(part) do
-      all[key] = value
-    end
+    lists.assign(all, part)
   end
   return all
 end

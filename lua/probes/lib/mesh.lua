@@ -20,10 +20,7 @@ local function count_peers(c, node)
 end
 
 local function count_links(c)
-  local ends = 0
-  for _, node in ipairs(c.replicas) do
-    ends = ends + count_peers(c, node)
-  end
+  local ends = lists.sum(c.replicas, function(node) return count_peers(c, node) end)
   return ends // 2
 end
 
