@@ -48,7 +48,7 @@ struct stop {
 
 struct tc_oracle {
     const struct tc_oracle_env *env;
-    uint64_t exits, asked, up;
+    uint64_t asked, up;
     uint32_t lives[TC_REPLICAS_MAX]; /* highest incarnation counted, plus one; 0 none */
     bool ended;
     uint64_t decided; /* the highest sequence number */
@@ -208,7 +208,6 @@ static bool is_excused(struct tc_oracle *o, const struct tc_observation *observa
 
 static void record_exit(struct tc_oracle *o, const struct tc_observation *observation)
 {
-    o->exits++;
     if (observation->exit.asked || o->ended) {
         o->asked++;
         return;

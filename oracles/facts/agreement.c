@@ -79,7 +79,7 @@ static void report_fork(struct tc_oracle *o, const struct tc_execution_fact *a, 
     add_execution_fact(&f, a);
     add_execution_fact(&f, b);
     tc_agreement_explain(o->env, a, b, &f);
-    const struct tc_fork fork = {.time_ns = b->time_ns, .sequence = b->sequence, .across_views = a->view != b->view};
+    const struct tc_fork fork = {.time_ns = b->time_ns, .sequence = b->sequence};
     tc_proofs_fork(o->env->proofs, &fork);
     o->env->report(o->env->judge, &f);
 }

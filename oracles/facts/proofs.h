@@ -8,7 +8,6 @@
 /* The first fork that agreement found. */
 struct tc_fork {
     uint64_t time_ns, sequence;
-    bool across_views; /* the two values were executed in different views */
 };
 
 struct tc_proofs;

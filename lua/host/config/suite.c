@@ -20,7 +20,6 @@
 /* The arguments of the protected reading. */
 struct job {
     struct tc_reader reader;
-    const char *lua_dir;
     struct tc_suite *suite;
 };
 
@@ -479,7 +478,7 @@ static int load_suite_file(const char *lua_dir, struct tc_suite *s, struct tc_er
 {
     struct tc_sandbox box = {0};
     struct tc_source source;
-    struct job job = {.lua_dir = lua_dir, .suite = s};
+    struct job job = {.suite = s};
     int rc = tc_config_run(&box, &source, lua_dir, s->path, err);
     const char *kind = rc ? NULL : tc_declared_kind(box.L, -1);
     if (kind && strcmp(kind, "suite") == 0) {

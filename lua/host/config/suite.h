@@ -138,7 +138,6 @@ struct tc_quarantine_entry {
     char owner[128], reason[256];
     char expires[11]; /* "2027-03-01", the last day */
     uint32_t line;
-    bool is_used; /* a run had this finding; set by the gate */
 };
 
 struct tc_quarantine {

@@ -122,7 +122,6 @@ static void retransmit_request(struct tc_sim *sim, uint16_t node)
         return;
     }
     client->to_all = true;
-    sim->stats.retransmissions++;
     send_to_all(sim, node);
     client->timeout_ns = client->timeout_ns * 2 < TIMEOUT_MAX_NS ? client->timeout_ns * 2 : TIMEOUT_MAX_NS;
     client->retransmit_at_ns = sim->now_ns + client->timeout_ns;

@@ -103,7 +103,7 @@ struct tc_sim_stats {
     uint64_t events, writes, bytes; /* events handled; writes and bytes sent on links */
     uint64_t connections, cuts;     /* opened; broken by the network */
     uint64_t syncs, records_lost;   /* disk syncs; records lost in crashes */
-    uint64_t operations, retransmissions;
+    uint64_t operations;
     struct tc_sim_faults faults;
 };
 const struct tc_sim_stats *tc_sim_stats(const struct tc_sim *sim);
