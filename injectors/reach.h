@@ -1,6 +1,6 @@
 /* Which replicas reach each other where they pass on what others sent, as through sentries and relays. Pure. */
-#ifndef TC_REACH_H
-#define TC_REACH_H
+#ifndef TC_INJECTORS_REACH_H
+#define TC_INJECTORS_REACH_H
 
 #include "network.h"
 
