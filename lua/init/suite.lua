@@ -34,7 +34,7 @@ local REASONS = {
 -- The gate sees by itself that a case lacks one of these, unless that case runs anyway.
 local SEEN_BY_GATE =
   lists.set { "roles", "second", "rules", "keys", "virtual", "upgrade", "sides", "names", "time", "sync_fields" }
-local DEEP_HUNT = { "hunt strategy=brink", "roles", "decisions", "spare", "virtual", "double_votes", is_nightly = true }
+local DEEP_HUNT = { "hunt strategy=brink", "roles", "decisions", "spare", "double_votes", is_nightly = true }
 DEEP_HUNT.entry = '{ "hunt", strategy = "brink", budget = 900, corpus = BRINK_CORPUS }'
 local RUNS_ANYWAY = lists.set { "experiments", "silent-leader", "one-field", "lone-request", DEEP_HUNT[1] }
 -- What the parts of the probe need, by the names that the gate gives them.
