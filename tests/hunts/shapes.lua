@@ -1,8 +1,10 @@
 -- Draws the first 200 runs of hunts for imagined clusters, and checks what they contain. No fault is performed.
 local strategies, swarm, kinds = schedule.use "strategies", schedule.use "swarm", schedule.use "draft".kinds
+local lists = require "lists"
 local form, write = schedule.use "form", schedule.use "text".write
 
 local RUNS, SLOW_RUNS = 200, 24 -- as reference/manual/hunt.md promises
+local OF_BRINK = { brink = true, assemble = true } -- the kinds of fault that only the strategy brink draws
 
 -- A cluster with the messages of PBFT, which allows every action.
 local function imagine(real, n)
@@ -12,6 +14,9 @@ local function imagine(real, n)
   end
   function c.leader(_, view) return (view or 0) % n end
   function c.backups() return { table.unpack(c.replicas, 2) } end
+  function c.others(_, id)
+    return lists.filter(c.replicas, function(other) return other ~= id end)
+  end
   function c.traitor(_, id) return id end
   function c.peers(_, id) return { (id + 1) % n } end
   function c.sides() return { "signer" } end
@@ -42,7 +47,7 @@ end
 local function list_wanted()
   local wanted = {}
   for name, kind in pairs(kinds) do
-    if not kind.is_setup and not kind.of_dag then table.insert(wanted, name) end
+    if not kind.is_setup and not kind.of_dag and not OF_BRINK[name] then table.insert(wanted, name) end
   end
   for _, name in ipairs(kinds.scene.drawn) do
     table.insert(wanted, "restart in " .. name)
@@ -77,6 +82,12 @@ local function check_hunt(real, n, seed)
     real:await(0.00002) -- renews the limit on instructions
   end
   expect(had, list_wanted(), where)
+  had = {}
+  for run = 0, SLOW_RUNS - 1 do
+    note_run(c, strategies.draw(c, life, { strategy = "brink", seed = seed * RUNS + run, run = run }).faults, had)
+    real:await(0.00002)
+  end
+  expect(had, lists.keys(OF_BRINK), where)
 end
 
 return attack "shapes" {
