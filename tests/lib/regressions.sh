@@ -1,5 +1,5 @@
 # Makes projects of the bugs in tests/zoo/regressions. Source it after live.sh.
-# shellcheck disable=SC2154
+# shellcheck shell=bash disable=SC2154
 regressions=$PWD/tests/zoo/regressions
 virtual=(--cluster cluster.lua --world virtual --seed 1 --date 2030-01-01 --run-dir run)
 
