@@ -194,6 +194,14 @@ static void synchronise(int fd)
     check_equal(fsync(fd), 0);
 }
 
+static void a_sync_of_a_healthy_disk_takes_a_millisecond(void)
+{
+    const int file = warp_open_file();
+    for (int i = 0; i < 1000; i++)
+        synchronise(file);
+    check_range(warp_lap_ns(), WARP_SECOND, 2 * WARP_SECOND);
+}
+
 static void a_slow_disk_delays_only_the_thread_that_waits(void)
 {
     const pthread_t writer = warp_after(0, synchronise, warp_open_file());
@@ -473,6 +481,7 @@ int main(void)
         WARP_CASE(a_woken_thread_stays_awake_when_its_machine_changes, .host = change_machine_and_continue),
         WARP_CASE(a_full_disk_spares_pipes_sockets_and_the_log, .host = count_refused_writes,
                   .machine = {.is_full = true}),
+        WARP_CASE(a_sync_of_a_healthy_disk_takes_a_millisecond),
         WARP_CASE(a_slow_disk_delays_only_the_thread_that_waits, .machine = {.sync_ns = WARP_HOUR}),
         WARP_CASE(a_slow_disk_delays_only_synchronous_writes, .machine = {.sync_ns = WARP_HOUR}),
         WARP_CASE(a_failing_disk_fails_only_synchronous_writes, .machine = {.sync_fails = true}),

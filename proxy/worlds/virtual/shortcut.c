@@ -1,7 +1,7 @@
 /* The scheduler's side of shortcuts (shortcut.h).
  *
- * A trap costs two process switches, so reads and writes that cannot block, the waking of one thread, and fsync take
- * a shortcut. The code of Go and glibc is recognised, in libraries and in programs at a fixed address. Other calls
+ * A trap costs two process switches, so reads and writes that cannot block, and the waking of one thread, take a
+ * shortcut. The code of Go and glibc is recognised, in libraries and in programs at a fixed address. Other calls
  * trap. */
 #include "shortcut.h"
 
@@ -142,8 +142,8 @@ void tc_warp_open_shortcuts(struct tc_warp_thread *t, uint64_t calls_max)
     state->calls_max = is_busy(t) || tc_warp_has_held_expirations(node) ? 0 : calls_max;
     state->may_wake = !tc_warp_is_host(t) && list_waiters(t->process); /* a wake ends the host's turn */
     state->may_send = tc_warp_is_host(t) || node->work != WORK_OWED;
-    state->may_sync = !node->machine.sync_fails && !node->machine.sync_ns && !tc_warp_disks[node->id];
-    state->may_write = !node->machine.is_full && state->may_sync; /* a file may have O_DSYNC */
+    const bool has_sync_fault = node->machine.sync_fails || node->machine.sync_ns; /* a file may have O_DSYNC */
+    state->may_write = !node->machine.is_full && !has_sync_fault && !tc_warp_disks[node->id];
     state->is_active = false;
 }
 

@@ -33,7 +33,7 @@ struct tc_warp_shortcuts {
     uint64_t sent;             /* bytes that the routine has written of the call that traps next */
     uint64_t site;             /* the `syscall` for which a thread is in the routine; 0: none is */
     bool may_wake, may_send;   /* futexes; TCP */
-    bool may_write, may_sync;  /* regular files */
+    bool may_write;            /* regular files */
     bool is_active;            /* a socket was read or written */
     uint64_t saved[7];         /* registers */
     uint8_t scratch[160];

@@ -16,6 +16,9 @@
 
 #define PIECE_BYTES ((size_t)256 << 10)
 #define PARTS_MAX   1024 /* IOV_MAX, of buffers and of messages */
+/* A sync of a healthy disk takes longer than a turn, as it does live. A message that its sender stores first therefore
+ * never leaves together with the one before it. */
+#define SYNC_NS MS_NS
 
 static _Alignas(DISK_PAGE_BYTES) uint8_t piece[PIECE_BYTES]; /* aligned for files with O_DIRECT */
 
@@ -228,9 +231,10 @@ static enum tc_warp_next wait_for_disk(struct tc_warp_thread *t)
         tc_warp_answer(t, -EIO);
     if (node->machine.sync_fails || node->machine.sync_ns)
         tc_warp_count_effect(node, TC_MACHINE_DISK);
-    if (node->machine.sync_ns == 0)
+    if (node->machine.sync_ns == 0 && (node->machine.sync_fails || tc_warp_is_host(t)))
         return GO_ON;
-    return tc_warp_park(t, ON_DISK, tc_warp.now_ns + (int64_t)node->machine.sync_ns);
+    return tc_warp_park(t, ON_DISK,
+                        tc_warp.now_ns + (node->machine.sync_ns ? (int64_t)node->machine.sync_ns : SYNC_NS));
 }
 
 /* O_SYNC includes O_DSYNC. The flags of a write to a file are those of pwritev2. */

@@ -35,7 +35,6 @@
     "    cmp $" NUMBER(SYS_futex) ", %%eax; je .Lwake\n" \
     "    cmp $" NUMBER(SYS_setsockopt) ", %%eax; je .Loption\n" \
     "    cmp $" NUMBER(SYS_write) ", %%eax; jbe .Lfile\n" /* or read */ \
-    "    cmp $" NUMBER(SYS_fsync) ", %%eax; je .Lfile; cmp $" NUMBER(SYS_fdatasync) ", %%eax; je .Lfile\n" \
     /* sendto and recvfrom, where they are write and read */ \
     "    test %%r8, %%r8; jnz .Ltrap\n" \
     "    cmp $" NUMBER(SYS_sendto) ", %%eax; jne 1f; test $~.Lsend_flags, %%r10d; jz .Lfile; jmp .Ltrap\n" \
@@ -45,7 +44,7 @@ static inline __attribute__((always_inline)) void set_constants(void)
 {
     SET(calls, AT(calls));           SET(calls_max, AT(calls_max)); SET(used, AT(used));
     SET(sent, AT(sent));             SET(site, AT(site));           SET(may_wake, AT(may_wake));
-    SET(may_send, AT(may_send));     SET(may_write, AT(may_write)); SET(may_sync, AT(may_sync));
+    SET(may_send, AT(may_send));     SET(may_write, AT(may_write));
     SET(is_active, AT(is_active));   SET(saved, AT(saved));         SET(scratch, AT(scratch));
     SET(waiters, AT(waiters));       SET(journal, AT(journal));     SET(waiter_count, AT(waiter_count));
     SET(mode, AT(scratch) + offsetof(struct stat, st_mode));
@@ -70,7 +69,6 @@ __attribute__((noinline)) void tc_warp_copy_routine(uint8_t *code)
         ".Lfile: mov $" NUMBER(SYS_fstat) ", %%eax; mov $.Lscratch, %%esi; syscall; test %%eax, %%eax; jnz .Ltrap\n"
         "    mov .Lmode, %%r8d; and $" NUMBER(S_IFMT) ", %%r8d; mov .Lsaved, %%eax\n"
         "    cmp $" NUMBER(SYS_write) ", %%eax; jb .Lread; je .Lwrite\n"
-        "    cmp $" NUMBER(SYS_fsync) ", %%eax; jae .Lsync\n"
         "    cmp $" NUMBER(S_IFSOCK) ", %%r8d; jne .Ltrap\n"
         "    cmp $" NUMBER(SYS_sendto) ", %%eax; je .Lsend\n"
 
@@ -118,9 +116,6 @@ __attribute__((noinline)) void tc_warp_copy_routine(uint8_t *code)
         /* as tc_warp_on_tcp_option, for the three options of keep-alive */
         ".Loption: cmp $.Ltcp, %%esi; jne .Ltrap\n"
         "    sub $" NUMBER(TCP_KEEPIDLE) ", %%edx; cmp $2, %%edx; jbe .Ldirect; jmp .Ltrap\n"
-
-        /* as tc_warp_on_sync */
-        ".Lsync: cmp $" NUMBER(S_IFREG) ", %%r8d; jne .Ltrap; cmpb $0, .Lmay_sync; je .Ltrap; xor %%eax, %%eax\n"
 
         ".Ldone: incq .Lcalls; mov .Lsite, %%rcx; add $" NUMBER(SYSCALL_BYTES) ", %%rcx; jmp 1f\n"
         ".Ltrap: mov .Lsaved, %%rax; mov .Lsite, %%rcx\n"

@@ -93,12 +93,7 @@ func (r *replica) Deliver(proposal types.Proposal, signatures []types.Signature)
 	return types.Reconfig{}
 }
 
-// AssembleProposal takes a moment for a full batch, which the leader has not waited for. In virtual time neither computing nor
-// fsync takes any, so a view's first proposal would else arrive in the same instant as its NewView.
 func (r *replica) AssembleProposal(metadata []byte, requests [][]byte) types.Proposal {
-	if uint64(len(requests)) == r.consensus.Config.RequestBatchMaxCount {
-		time.Sleep(20 * time.Millisecond)
-	}
 	return types.Proposal{Payload: bytes.Join(requests, []byte("\n")), Metadata: metadata}
 }
 
