@@ -401,6 +401,12 @@ static void actions_fill_the_plan(void **state)
     assert_int_equal(w->plan->ops[15].node, 3);
     with_handler(w, "c:partition{ { 0, 1 }, { 1 } }");
     raises(w, m, "two blocks");
+    with_handler(w, "c:partition({ 0 }, { 1 })");
+    raises(w, m, "expected one list of all blocks");
+    with_handler(w, "c:kill(1, 2)");
+    raises(w, m, "expected one replica in each call");
+    with_handler(w, "c:sever(0, 1, 2)");
+    raises(w, m, "expected one link in each call");
     with_handler(w, "c:kill(128)");
     raises(w, m, "expected a replica");
     with_handler(w, "for i = 1, 257 do c:heal() end");

@@ -36,11 +36,19 @@ static int context_is_hub(lua_State *L)
     return 1;
 }
 
+/* Lua ignores surplus arguments, so the attack would pass with a smaller fault than the script names. */
+static void refuse_further_nodes(lua_State *L, int argument, const char *expected)
+{
+    if (lua_type(L, argument) == LUA_TNUMBER || lua_istable(L, argument))
+        luaL_argerror(L, argument, lua_pushfstring(L, "expected %s", expected));
+}
+
 /* c:partition{ {0, 1}, {2, 3} }: nodes of different blocks cannot communicate; nodes that are not listed form one more
  * block. */
 static int context_partition(lua_State *L)
 {
     luaL_checktype(L, 2, LUA_TTABLE);
+    refuse_further_nodes(L, 3, "one list of all blocks, as in c:partition { { 0 }, { 1 } }");
     size_t count = lua_rawlen(L, 2);
     struct tc_op *op = tc_plan_op(L, TC_PARTITION);
     if (count < 1 || count > sizeof op->blocks / sizeof op->blocks[0])
@@ -69,6 +77,7 @@ static void add_sever(lua_State *L, uint16_t from, uint16_t to)
 /* c:sever{ from = a, to = b }: that direction; c:sever(a, b): both. */
 static int context_sever(lua_State *L)
 {
+    refuse_further_nodes(L, lua_istable(L, 2) ? 3 : 4, "one link in each call");
     if (lua_istable(L, 2)) {
         lua_getfield(L, 2, "from");
         lua_getfield(L, 2, "to");
@@ -96,43 +105,12 @@ static int context_heal(lua_State *L)
     return 0;
 }
 
-static int node_action(lua_State *L, enum tc_verb verb)
+/* c:kill(replica) and the other actions that take nothing else. The upvalue is the verb. */
+static int context_act_on_replica(lua_State *L)
 {
-    uint16_t node = tc_lua_node(L, 2);
-    if (node >= TC_CLIENT_FIRST)
-        return tc_lua_expected(L, 2, "a replica");
-    tc_plan_op(L, verb)->node = node;
+    refuse_further_nodes(L, 3, "one replica in each call");
+    tc_plan_replica_op(L, (enum tc_verb)lua_tointeger(L, lua_upvalueindex(1)));
     return 0;
-}
-
-static int context_pause(lua_State *L)
-{
-    return node_action(L, TC_PAUSE);
-}
-
-static int context_resume(lua_State *L)
-{
-    return node_action(L, TC_RESUME);
-}
-
-static int context_stop(lua_State *L)
-{
-    return node_action(L, TC_STOP);
-}
-
-static int context_kill(lua_State *L)
-{
-    return node_action(L, TC_KILL);
-}
-
-static int context_restart(lua_State *L)
-{
-    return node_action(L, TC_RESTART);
-}
-
-static int context_wipe(lua_State *L)
-{
-    return node_action(L, TC_WIPE);
 }
 
 /* c:break_handshake(fault, from, to [, times]): damages the next handshakes of the link, towards `to`. */
@@ -191,6 +169,7 @@ static int context_twin(lua_State *L)
     struct tc_nodeset nodes;
     if (node >= TC_CLIENT_FIRST)
         return tc_lua_expected(L, 2, "a replica");
+    refuse_further_nodes(L, 4, "one list of all nodes");
     tc_lua_nodeset(L, 3, &nodes);
     tc_script_use(L, TC_TWIN);
     if (!tc_nodeset_has(&script->traitors, node) &&
@@ -251,18 +230,6 @@ static int context_is_damaged(lua_State *L)
     return 1;
 }
 
-static int context_back_up(lua_State *L)
-{
-    tc_plan_replica_op(L, TC_BACK_UP);
-    return 0;
-}
-
-static int context_restore(lua_State *L)
-{
-    tc_plan_replica_op(L, TC_RESTORE);
-    return 0;
-}
-
 /* c:join(replica [, how]) */
 static int context_join(lua_State *L)
 {
@@ -270,18 +237,6 @@ static int context_join(lua_State *L)
     if (how == TC_HOW_SNAPSHOT)
         tc_script_use(L, TC_USE_SNAPSHOT);
     tc_plan_replica_op(L, TC_JOIN)->how = how;
-    return 0;
-}
-
-static int context_upgrade(lua_State *L)
-{
-    tc_plan_replica_op(L, TC_UPGRADE);
-    return 0;
-}
-
-static int context_downgrade(lua_State *L)
-{
-    tc_plan_replica_op(L, TC_DOWNGRADE);
     return 0;
 }
 
@@ -333,24 +288,22 @@ void tc_api_cluster_methods(lua_State *L)
                                        {"sever", context_sever},
                                        {"heal", context_heal},
                                        {"outage", context_outage},
-                                       {"pause", context_pause},
-                                       {"resume", context_resume},
-                                       {"stop", context_stop},
-                                       {"kill", context_kill},
-                                       {"restart", context_restart},
-                                       {"wipe", context_wipe},
                                        {"twin", context_twin},
                                        {"power_off", context_power_off},
                                        {"damage", context_damage},
                                        {"is_damaged", context_is_damaged},
-                                       {"back_up", context_back_up},
-                                       {"restore", context_restore},
                                        {"join", context_join},
-                                       {"upgrade", context_upgrade},
-                                       {"downgrade", context_downgrade},
                                        {"burst", context_burst},
                                        {"can", context_can},
                                        {"break_handshake", context_break_handshake},
                                        {NULL, NULL}};
+    static const enum tc_verb on_replica[] = {TC_PAUSE, TC_RESUME,    TC_STOP,      TC_KILL,    TC_RESTART,
+                                              TC_WIPE,  TC_BACK_UP,   TC_RESTORE,   TC_UPGRADE, TC_DOWNGRADE,
+                                              TC_MOVE,  TC_FAIL_SYNC, TC_FILL_DISK, TC_REPAIR};
     tc_lua_register(L, methods);
+    for (size_t i = 0; i < sizeof on_replica / sizeof on_replica[0]; i++) {
+        lua_pushinteger(L, on_replica[i]);
+        lua_pushcclosure(L, context_act_on_replica, 1);
+        lua_setfield(L, -2, tc_action_name(on_replica[i]));
+    }
 }

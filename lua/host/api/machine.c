@@ -57,17 +57,6 @@ static int context_slow_sync(lua_State *L)
     return add_machine_op(L, TC_SLOW_SYNC, read_delay_ns(L), 0);
 }
 
-static int context_fail_sync(lua_State *L)
-{
-    return add_machine_op(L, TC_FAIL_SYNC, 0, 0);
-}
-
-static int context_fill_disk(lua_State *L)
-{
-    tc_plan_replica_op(L, TC_FILL_DISK);
-    return 0;
-}
-
 static int context_watch_writes(lua_State *L)
 {
     if (!lua_isnoneornil(L, 3) && !lua_isboolean(L, 3))
@@ -79,16 +68,10 @@ static int context_watch_writes(lua_State *L)
     return 0;
 }
 
-static int context_repair(lua_State *L)
-{
-    return add_machine_op(L, TC_REPAIR, 0, 0);
-}
-
 void tc_api_machine_methods(lua_State *L)
 {
     static const luaL_Reg methods[] = {
         {"skew", context_skew},           {"step_clock", context_step_clock},     {"slow_down", context_slow_down},
-        {"slow_sync", context_slow_sync}, {"fail_sync", context_fail_sync},       {"fill_disk", context_fill_disk},
-        {"repair", context_repair},       {"watch_writes", context_watch_writes}, {NULL, NULL}};
+        {"slow_sync", context_slow_sync}, {"watch_writes", context_watch_writes}, {NULL, NULL}};
     tc_lua_register(L, methods);
 }

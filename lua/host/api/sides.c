@@ -87,13 +87,6 @@ static int context_cut_side(lua_State *L)
 }
 
 /* c:move(replica) */
-static int context_move(lua_State *L)
-{
-    const uint16_t node = read_replica(L);
-    tc_plan_op(L, TC_MOVE)->node = node;
-    return 0;
-}
-
 /* c:has_recovered(replica) */
 static int context_has_recovered(lua_State *L)
 {
@@ -111,7 +104,6 @@ void tc_api_side_methods(lua_State *L)
                                        {"pause_side", context_pause_side},
                                        {"resume_side", context_resume_side},
                                        {"cut_side", context_cut_side},
-                                       {"move", context_move},
                                        {"has_recovered", context_has_recovered},
                                        {NULL, NULL}};
     tc_lua_register(L, methods);
