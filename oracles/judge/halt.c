@@ -74,9 +74,9 @@ static void note_replica(struct tc_halt *halt, const struct tc_observation *o)
         return;
     struct tc_halt_replica *r = &halt->replicas[o->node];
     if (o->kind == TC_OBS_EXECUTED && o->executed.sequence > r->decided)
-        *r = (struct tc_halt_replica){.decided = o->executed.sequence};
+        *r = (struct tc_halt_replica){.decided = o->executed.sequence, .restarted_ns = r->restarted_ns};
     else if (o->kind == TC_OBS_NODE_UP && o->incarnation > 1)
-        *r = (struct tc_halt_replica){.decided = r->decided, .has_restarted = true};
+        *r = (struct tc_halt_replica){.decided = r->decided, .restarted_ns = o->time_ns, .has_restarted = true};
     halt->front = tc_max(halt->front, r->decided);
 }
 
@@ -208,11 +208,13 @@ static const char *name_lag(const struct scene *s)
     return are_more_than_f(s, behind) ? "/replica-ahead" : "/replica-behind";
 }
 
-static void add_restart(const struct tc_halt *halt, const struct tc_nodeset *nodes, struct tc_text *t)
+static void add_restart(const struct tc_halt *halt, const struct tc_nodeset *nodes, uint64_t since_ns,
+                        struct tc_text *t)
 {
     bool has_restarted = false;
     for (uint32_t i = 0; i < TC_REPLICAS_MAX; i++)
-        has_restarted |= tc_nodeset_has(nodes, i) && halt->replicas[i].has_restarted;
+        if (tc_nodeset_has(nodes, i))
+            has_restarted |= halt->replicas[i].has_restarted || halt->replicas[i].restarted_ns > since_ns;
     tc_text_add(t, "%s", has_restarted ? "/after-restart" : "");
 }
 
@@ -233,7 +235,7 @@ static void sign_halt(const struct tc_halt *halt, const struct tc_protocol_env *
     const bool is_changing = strcmp(f->cause, "livelock") == 0 || are_more_than_f(&s, changing);
     struct tc_text t = tc_text_begin(f->signature, sizeof f->signature);
     tc_text_add(&t, "%s%s", is_changing ? name_failed_step(&s) : name_standstill(&s), name_lag(&s));
-    add_restart(halt, &s.correct, &t);
+    add_restart(halt, &s.correct, TC_NEVER_NS, &t);
 }
 
 /* Whether a replica that has forgotten something in a restart can cause the finding. */
@@ -254,6 +256,8 @@ void tc_halt_sign(const struct tc_halt *halt, const struct tc_protocol_env *env,
         tc_finding_identify(finding, id);
         struct tc_text t = tc_text_begin(finding->signature, sizeof finding->signature);
         tc_text_add(&t, "%s", id + strlen(finding->oracle) + 1);
-        add_restart(halt, &finding->suspects, &t);
+        /* A replica may catch up after a restart, and only then contradict what it sent before. */
+        const bool is_misconduct = finding->property != TC_LIVENESS && finding->evidence_count > 0;
+        add_restart(halt, &finding->suspects, is_misconduct ? finding->evidence[0].time_ns : TC_NEVER_NS, &t);
     }
 }

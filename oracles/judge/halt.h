@@ -12,6 +12,7 @@ struct tc_halt_replica {
     uint64_t decided;                   /* its highest sequence number */
     uint64_t views[TC_HALT_STEP_COUNT]; /* the highest view of each step, plus 1; 0: it has not taken the step */
     uint64_t asked_ns;                  /* when it first asked for its highest view */
+    uint64_t restarted_ns;              /* when it last restarted, also before that decision; 0: never */
     bool has_restarted;
 };
 
@@ -30,8 +31,8 @@ void tc_halt_observe(struct tc_halt *halt, const struct tc_oracle_env *env, cons
 bool tc_halt_is_of_cluster(const struct tc_finding *finding);
 
 /* Sets the signature of such a finding, unless its cause already explains it. If a single replica is stuck,
- * equivocates or breaks a rule, the signature says whether it has restarted since its last decision. The faults of the
- * finding must be filled in. */
+ * equivocates or breaks a rule, the signature says whether it has restarted since its last decision, or since the
+ * first evidence of its misconduct. The faults of the finding must be filled in. */
 void tc_halt_sign(const struct tc_halt *halt, const struct tc_protocol_env *env, struct tc_finding *finding);
 
 /* The finding's mix of faults. Only a halt or a crash has past kinds: a cluster that decides again may still hold the

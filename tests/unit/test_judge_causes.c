@@ -402,6 +402,26 @@ static void a_broken_rule_says_whether_its_replica_has_just_restarted(void **sta
     }
 }
 
+static void a_restart_between_two_messages_counts_after_a_decision_too(void **state)
+{
+    for (int is_between = 0; is_between < 2; is_between++) {
+        const struct tc_observation up = {.kind = TC_OBS_NODE_UP, .node = 1, .incarnation = 2};
+        struct chain c;
+        begin(&c, NULL);
+        struct toy vote = {.type = TOY_PREPARE, .sequence = c.height + 1, .value = 'x', .signer = 1};
+        if (is_between)
+            bench_broadcast(&c.b, vote);
+        bench_wait(&c.b, STEP);
+        bench_observe(&c.b, up);
+        bench_execute(&c.b, 1, 0, vote.sequence, 'x');
+        if (!is_between)
+            bench_broadcast(&c.b, vote);
+        vote.value = 'y';
+        bench_broadcast(&c.b, vote);
+        expect_found(&c, is_between ? "safety equivocation/prepare/after-restart" : "safety equivocation/prepare");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -422,6 +442,7 @@ int main(void)
         cmocka_unit_test(other_identities_have_the_rule_and_the_cause),
         cmocka_unit_test(a_halt_says_whether_replicas_stand_at_different_decisions),
         cmocka_unit_test(a_broken_rule_says_whether_its_replica_has_just_restarted),
+        cmocka_unit_test(a_restart_between_two_messages_counts_after_a_decision_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
