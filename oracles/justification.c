@@ -25,7 +25,8 @@
 struct broken_rule {
     const char *name;
     uint64_t breaches;
-    bool is_unprovoked; /* the first time, no fault had taken effect */
+    bool is_unprovoked;      /* the first time, no fault had taken effect */
+    struct tc_nodeset named; /* the replicas that have broken it since their last start */
 };
 
 struct tc_oracle {
@@ -131,21 +132,23 @@ static void add_offending(struct tc_finding *f, const struct tc_oracle_env *env,
         tc_text_add(&t, "%s of replica %" PRIu16, tc_noun_of_type(m->type).text, m->from);
 }
 
-/* Counts a breach of a described protocol's rule. NULL: it has been reported often enough, and must not crowd out the
- * others. */
-static const struct broken_rule *count_breach(struct tc_oracle *o, const char *name)
+/* Counts a breach of a described protocol's rule. NULL: it has been reported often enough. A replica's first breach
+ * after each start is reported, because it explains what other oracles find in the same step. */
+static const struct broken_rule *count_breach(struct tc_oracle *o, const struct tc_breach *breach)
 {
     const struct tc_faults *faults = o->env->faults;
     struct broken_rule *rule = o->rules;
-    while (rule < o->rules + o->rule_count && strcmp(rule->name, name) != 0)
+    while (rule < o->rules + o->rule_count && strcmp(rule->name, breach->rule) != 0)
         rule++;
     if (rule == o->rules + RULES_MAX)
         return NULL;
     if (rule == o->rules + o->rule_count)
-        o->rules[o->rule_count++] = (struct broken_rule){.name = name,
+        o->rules[o->rule_count++] = (struct broken_rule){.name = breach->rule,
                                                          .is_unprovoked = faults->effective == 0 && !o->has_withheld &&
                                                                           tc_nodeset_empty(&faults->signed_for)};
-    return ++rule->breaches <= (rule->is_unprovoked ? 1 : FINDINGS_PER_RULE) ? rule : NULL;
+    const bool is_first = !rule->is_unprovoked && !tc_nodeset_has(&rule->named, breach->replica);
+    tc_nodeset_add(&rule->named, breach->replica);
+    return ++rule->breaches <= (rule->is_unprovoked ? 1 : FINDINGS_PER_RULE) || is_first ? rule : NULL;
 }
 
 /* Writes the finding's sentences. A long text is shortened so that the remark on an unprovoked breach always fits. */
@@ -206,7 +209,7 @@ static void take_breach(void *self, const struct tc_breach *breach)
         return;
     }
     o->breaches++;
-    const struct broken_rule *rule = o->env->protocol->has_stated_rules ? count_breach(o, breach->rule) : NULL;
+    const struct broken_rule *rule = o->env->protocol->has_stated_rules ? count_breach(o, breach) : NULL;
     /* One broken rule causes many breaches; the first ones are enough. */
     if (o->env->protocol->has_stated_rules ? !rule : o->breaches > (uint64_t)TC_FINDINGS_MAX * 4)
         return;
@@ -280,6 +283,8 @@ static void justification_observe(struct tc_oracle *o, const struct tc_observati
         return;
     }
     o->now = observation;
+    for (uint32_t i = 0; observation->kind == TC_OBS_NODE_UP && i < o->rule_count; i++)
+        tc_nodeset_remove(&o->rules[i].named, observation->node);
     o->has_withheld |= observation->kind == TC_OBS_MESSAGE && o->env->faults->active && !observation->message.delivered;
     if (o->env->protocol->justifier->set_time)
         o->env->protocol->justifier->set_time(o->justifier, observation->time_ns);

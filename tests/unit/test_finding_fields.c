@@ -34,7 +34,8 @@ static void wordy_observed(struct tc_justifier *j, const struct tc_observation *
     struct tc_breach breach = {.replica = observation->node, .rule = "decide", .cause = "quorum"};
     for (size_t at = 0; at + sizeof "→" <= sizeof breach.text; at += strlen("→"))
         memcpy(breach.text + at, "→", sizeof "→");
-    wordy->sink(wordy->self, &breach);
+    if (observation->kind == TC_OBS_EXECUTED)
+        wordy->sink(wordy->self, &breach);
 }
 
 static void wordy_counts(const struct tc_justifier *j, uint64_t *judged, uint64_t *unjudged, uint64_t *late)
@@ -49,18 +50,45 @@ static void wordy_destroy(struct tc_justifier *j)
     free(j);
 }
 
-static void a_long_finding_stays_unprovoked(void **state)
+static void open_wordy(struct bench *b, struct tc_protocol *protocol)
 {
     static const struct tc_justifier_ops wordy = {
         .create = wordy_create, .observed = wordy_observed, .counts = wordy_counts, .destroy = wordy_destroy};
-    struct tc_protocol protocol = toy_protocol;
+    *protocol = toy_protocol;
+    protocol->justifier = &wordy;
+    protocol->has_stated_rules = true;
+    bench_open_config(b, 4, 1, "justification",
+                      (struct tc_judge_config){
+                          .protocol = protocol, .has_messages = true, .has_executions = true, .links_complete = true});
+}
+
+/* The judge needs these findings to recognise the same steps in those of the oracle `durability`. */
+static void a_rule_is_reported_for_each_replica_and_each_of_its_starts(void **state)
+{
+    static const uint16_t expected[] = {0, 1, 2, 2};
+    struct tc_protocol protocol;
+    struct bench b;
+    open_wordy(&b, &protocol);
+    bench_traitor(&b, 3);
+    for (uint64_t sequence = 1; sequence <= 4; sequence++) {
+        if (sequence == 3)
+            bench_observe(&b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 2, .incarnation = 2});
+        for (uint16_t node = 0; node < 3; node++)
+            bench_execute(&b, node, 0, sequence, 'a');
+    }
+    const struct tc_judgement *j = bench_finish(&b, "justification");
+    assert_int_equal(j->finding_count, sizeof expected / sizeof *expected);
+    for (size_t i = 0; i < sizeof expected / sizeof *expected; i++)
+        assert_true(tc_nodeset_has(&j->findings[i].suspects, expected[i]));
+    bench_close(&b);
+}
+
+static void a_long_finding_stays_unprovoked(void **state)
+{
+    struct tc_protocol protocol;
     struct tc_verdict_summary summary;
     struct bench b;
-    protocol.justifier = &wordy;
-    protocol.has_stated_rules = true;
-    bench_open_config(&b, 4, 1, "justification",
-                      (struct tc_judge_config){
-                          .protocol = &protocol, .has_messages = true, .has_executions = true, .links_complete = true});
+    open_wordy(&b, &protocol);
     bench_execute(&b, 2, 0, 7, 'a');
     const struct tc_finding *f = bench_finish(&b, "justification")->findings;
     json_t *stored = tc_evidence_json(&protocol, f, false);
@@ -139,6 +167,7 @@ static void only_an_expected_breach_has_a_bound(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_rule_is_reported_for_each_replica_and_each_of_its_starts),
         cmocka_unit_test(a_long_finding_stays_unprovoked),
         cmocka_unit_test(a_panic_and_its_exit_are_one_incident),
         cmocka_unit_test(a_full_disk_excuses_an_exit_in_any_words),
