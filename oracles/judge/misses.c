@@ -22,7 +22,8 @@ static void close_miss(const struct tc_judge *judge, struct tc_finding *f, bool 
     miss->waited_ns = tc_since_ns(needed_healing ? judge->attack_end_ns : now_ns, miss->since_ns);
     if (has_recovered && !needed_healing) {
         miss->sequel = TC_SEQUEL_RECOVERED;
-        tc_text_add(&t, "; recovered late, after ");
+        const bool was_attacked = tc_since_ns(judge->attack_end_ns, miss->since_ns) > miss->bound_ns;
+        tc_text_add(&t, "; recovered %s, after ", was_attacked ? "only once the attack had ended" : "late");
     } else if (is_confirmed(miss, now_ns)) {
         miss->sequel = TC_SEQUEL_HALTED;
         tc_text_add(&t, ". turncoat kept watching, and it was still halted after ");

@@ -81,6 +81,24 @@ static void a_cluster_that_needs_the_end_of_a_long_attack_was_halted(void **stat
     expect_sequel(&c, "bounded-recovery", TC_SEQUEL_HALTED);
 }
 
+static void a_recovery_says_whether_the_attack_had_to_end_first(void **state)
+{
+    for (int is_long = 0; is_long < 2; is_long++) {
+        struct chain c;
+        chain_init(&c);
+        const uint64_t bound_ns = begin(&c);
+        chain_attack(&c, true);
+        stand_still(&c, is_long ? 2 * bound_ns : bound_ns / 2);
+        chain_attack(&c, false);
+        stand_still(&c, is_long ? 0 : 2 * bound_ns);
+        chain_steps(&c, 5, ALL, ALL);
+        assert_int_equal(chain_finish(&c), 1);
+        assert_int_equal(c.summary.first->miss.sequel, TC_SEQUEL_RECOVERED);
+        assert_non_null(strstr(c.summary.first->text, is_long ? "only once the attack had ended" : "recovered late"));
+        bench_close(&c.b);
+    }
+}
+
 static void a_stuck_replica_is_followed_too(void **state)
 {
     for (int recovers = 0; recovers < 2; recovers++) {
@@ -136,6 +154,7 @@ int main(void)
         cmocka_unit_test(a_run_that_ends_within_the_error_is_inconclusive),
         cmocka_unit_test(a_standstill_is_followed_until_it_ends_or_is_a_halt),
         cmocka_unit_test(a_cluster_that_needs_the_end_of_a_long_attack_was_halted),
+        cmocka_unit_test(a_recovery_says_whether_the_attack_had_to_end_first),
         cmocka_unit_test(a_stuck_replica_is_followed_too),
         cmocka_unit_test(a_stuck_replica_is_noticed_between_the_steps_of_the_others),
         cmocka_unit_test(a_distrusted_world_shows_no_halt_or_crash_but_a_fork),
