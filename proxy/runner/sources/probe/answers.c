@@ -123,7 +123,7 @@ json_t *tc_probe_make_violation(const json_t *finding)
     TC_JSON_KEYS (key, finding)
         if (tc_list_has("id,oracle,rule,cause,property,because,last_words", key))
             tc_json_set_text(violation, key, tc_json_string(finding, key));
-    tc_json_share(violation, finding, "preceded_by");
+    tc_json_share(violation, finding, "preceded_by suspects");
     if (tc_json_has(finding, "signed_for"))
         tc_json_set(violation, "traitors", tc_json_count(json_array_size(json_object_get(finding, "signed_for"))));
     return violation;

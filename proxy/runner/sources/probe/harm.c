@@ -58,19 +58,22 @@ static const char *find_point(const json_t *run, const json_t *cause)
     TC_JSON_EACH (item, json_object_get(run, "tries"))
         if (item_at == 0 || tc_json_ns(item, "time_ns") <= tc_json_ns(cause, "time_ns"))
             point = tc_json_string(item, "point");
-    return tc_json_has(cause, "point") ? tc_json_string(cause, "point") : point;
+    return point;
 }
 
-/* Returns whether the finding is new to the list. */
-static bool add_finding(json_t *findings, const char *name, const json_t *run, const json_t *cause)
+/* Returns whether the finding is new to the list, or replaces one whose run had several points. */
+static bool add_finding(json_t *findings, const char *name, const json_t *run, const json_t *cause, bool is_alone)
 {
     json_auto_t *finding = tc_probe_make_violation(cause);
-    json_t *repeat = json_object_get(cause, "repeat");
+    json_t *old = tc_json_find(findings, "id", tc_json_string(cause, "id"));
     tc_json_set(finding, "unprovoked", json_boolean(tc_json_true(cause, "unprovoked")));
     tc_json_set(finding, "during", json_sprintf("an accepted variant, %s", find_point(run, cause)));
     tc_json_set(finding, "run", tc_json_text(name));
-    tc_json_set(finding, "minimal", json_boolean(tc_json_has(cause, "point")));
-    json_object_set(finding, "repeat", repeat ? repeat : json_array_get(json_object_get(run, "repeat"), 0));
+    tc_json_set(finding, "minimal", json_boolean(is_alone));
+    tc_json_set_text(finding, "point", find_point(run, cause));
+    json_object_set(finding, "repeat", json_array_get(json_object_get(run, "repeat"), 0));
+    if (old && is_alone && !tc_json_true(old, "minimal"))
+        return json_object_update(old, finding) == 0;
     const bool is_new = !tc_json_true(cause, "waived") && !tc_probe_has_violation(findings, finding);
     return is_new && json_array_append(findings, finding) == 0;
 }
@@ -90,7 +93,8 @@ static const json_t *walk(const struct tc_job *job, const json_t *points, int64_
     const struct tc_job_run run = tc_probe_run(job, words, name, outcome);
     const json_t *experiments = json_object_get(run.result, "experiments");
     TC_JSON_EACH (item, run.exit_code == 1 ? json_object_get(run.result, "causes") : NULL)
-        has_finding |= add_finding(json_object_get(outcome, "harm"), name, run.result, item);
+        has_finding |=
+            add_finding(json_object_get(outcome, "harm"), name, run.result, item, json_array_size(points) == 1);
     const json_t *states = json_object_get(experiments, "states");
     TC_JSON_KEYS (state, states)
         *tried += tc_json_integer(json_object_get(states, state), "tried");
@@ -114,6 +118,12 @@ json_t *tc_map_judge_harm(const struct tc_job *job, struct tc_error *err)
         points = walk(job, points, &tried, outcome);
         if (tc_job_is_stopped() || tc_json_has(outcome, "ended"))
             break;
+    }
+    /* With another seed, an earlier point may end the run first. So each finding's own point is tried alone. */
+    TC_JSON_EACH (finding, json_object_get(outcome, "harm")) {
+        json_auto_t *alone = json_pack("[O]", json_object_get(finding, "point"));
+        if (!tc_json_true(finding, "minimal") && !tc_item_is_known(finding) && !tc_job_is_stopped())
+            walk(job, alone, &(int64_t){0}, outcome);
     }
     tc_json_set(outcome, "tried", json_integer(tried < all ? tried : all));
     return outcome;
