@@ -10,31 +10,14 @@ return attack "cut-view-change" {
   expect   = { safety = true, liveness = true },
   verdict  = "holds  bounded recovery  the view changes were said again when the link was back",
 
-  on_start = function(c)
-    local s = c.state
-    s.view = c.view
-    s.leader, s.next = c:leader(c.view), c:leader(c.view + 1)
-    for _, id in ipairs(c:backups(c.view)) do
-      if id ~= s.next then s.other = id end
-    end
-    c:sever(s.next, s.other)
-    c:pause(s.leader)
-    s.said = {}
-    premise_open(c, "no replica asked for a view change while replica %d was stopped", s.leader)
-  end,
-
-  on_message = function(c, m, a)
-    local s = c.state
-    if s.healing or m.view <= s.view then return end
-    s.said[c.gossips and m:has("signer") and m.signer or m.from] = true
-    premise_shown(c, "a view change began while the link between %d and %d was cut", s.next, s.other)
-    if s.said[s.next] and s.said[s.other] then
-      s.healing = true
-      c:after(a.heal, function(c) c:heal() end)
-    end
-  end,
-
-  on_end = function(c)
-    c:resume(c.state.leader)
+  run = function(c, a)
+    local leader, successor = c:leader(0), c:leader(1)
+    local backups = c:others(leader, successor)
+    local backup = backups[#backups]
+    c:sever(successor, backup)
+    c:pause(leader)
+    c:given { "view_change", view = { min = 1 }, by = { successor, backup } }
+    c:await(a.heal)
+    c:heal()
   end,
 }
