@@ -1,3 +1,32 @@
+local lists = require "lists"
+
+---A checkpoint would prove the value in place of the view changes. Their intervals are multiples of 8.
+---@param m turncoat.Message
+---@return boolean
+local function is_between_checkpoints(m) return m.sequence % 8 == 4 end
+
+---Returns the new view with proposals of nothing in place of its last `most` values.
+---@param c turncoat.Context
+---@param m turncoat.Message the new view
+---@param like turncoat.Message a proposal
+---@param most integer
+---@return turncoat.Message?, string?
+local function forget_values(c, m, like, most)
+  local statements, changes, count = m.statements, {}, 0
+  for i = #statements, 2, -1 do
+    local order = statements[i]
+    -- Proposals inside its view changes are of old views.
+    local is_repeated = order.kind == "propose" and order.carrier == 1
+    if is_repeated and count < most and order:has("value") and order.value ~= NIL then
+      local nothing, why = proposal_for(c, like, { view = m.view, sequence = order.sequence, value = NIL })
+      if not nothing then return nil, why end
+      changes[i], count = nothing:sign(m.signer), count + 1
+    end
+  end
+  if count == 0 then return nil, "the new view repeats no value" end
+  return m:with_statements(changes)
+end
+
 return attack "forge-new-view" {
   summary  = "The next leader is a traitor. Its new-view message drops a value that the view changes prove to be "
     .. "prepared.",
@@ -14,53 +43,18 @@ return attack "forge-new-view" {
   expect   = { safety = true, evidence = true },
   verdict  = "holds  justification  the forged new view was rejected; the view after it went on",
 
-  on_start = function(c)
-    for _, row in ipairs(c.types) do c.state.has_checkpoints = c.state.has_checkpoints or row.kind == "checkpoint" end
-    premise_open(c, "replica %d sent no new view with something to forge. If your view timeout is long, raise --arg "
-      .. "pause", c.traitors[1])
+  run = function(c, a)
+    local leader, traitor = c:leader(0), c.traitors[1]
+    local proposal = c:given({ "propose", view = 0 }).message
+    -- A replica that commits has prepared, so the view changes have something to prove.
+    local commit = c:given { "commit", view = 0, sequence = "any", where = is_between_checkpoints }
+    -- Without checkpoints, a new view repeats only what some replicas have not executed.
+    if not lists.has(lists.map(c.types, "kind"), "checkpoint") then
+      c:drop { "commit", view = 0, sequence = commit.sequence, to = c:others(leader), optional = true }
+    end
+    local resume = pause_for(c, leader, a.pause)
+    c:forge({ "new_view", by = traitor }, function(m) return forget_values(c, m, proposal, a.most) end)
+    c:given { "new_view", by = traitor }
+    resume(c)
   end,
-
-  on_message = by_signer(function(c, m, a)
-    local s = c.state
-    if m.kind == "propose" then
-      s.proposal = s.proposal or m:copy()
-      return
-    end
-    if m.kind == "vote" then
-      -- A replica that commits has prepared: from now on the view changes have something to prove. Not just at a checkpoint,
-      -- which would prove it in their place (intervals are multiples of 8).
-      if not s.resume and m.phase == phase_word(c, "commit") and m.view == c.view and m.sequence % 8 == 4 then
-        s.leader, s.slot = c:leader(c.view), m.slot
-        s.resume = pause_for(c, s.leader, a.pause)
-      end
-      -- Without checkpoints a new view repeats only what is not executed yet.
-      if not s.has_checkpoints and m.phase == phase_word(c, "commit") and m.slot == s.slot and m.to ~= s.leader then
-        return drop("only the old leader executes it")
-      end
-      return
-    end
-    if s.resume then s.resume(c) end
-    if not m:has("signer") or not c:is_traitor(m.signer) then return end
-    if s[m.view] == nil then
-      -- The re-proposals stand in the new view itself; proposals in its view changes are of old views.
-      local statements, changes, count, found = m.statements, {}, 0, 0
-      for i = #statements, 2, -1 do
-        local order = statements[i]
-        if order.kind == "propose" and order.carrier == 1 then
-          found = found + 1
-          local nothing = count < a.most and order:has("value") and order.value ~= NIL and
-                          proposal_for(c, s.proposal, { view = m.view, sequence = order.sequence, value = NIL })
-          if nothing then changes[i], count = nothing:sign(m.signer), count + 1 end
-        end
-      end
-      local forged, why
-      if count > 0 then forged, why = m:with_statements(changes) end
-      if why then premise_open(c, "the new view cannot be changed: %s", why) end
-      s[m.view] = forged or false
-      c:note(("new view %d: %d of %d re-proposals replaced by nothing"):format(m.view, forged and count or 0, found))
-    end
-    if not s[m.view] then return end
-    premise_shown(c, "replica %d sent a forged new view %d", m.signer, m.view)
-    return replace(s[m.view], "a new view that forgets what was prepared")
-  end),
 }

@@ -46,8 +46,8 @@ static void test_a_lie_that_is_not_sent_overrules_the_script(void **state)
 
 static void test_a_pause_that_brings_no_view_change_shows_nothing(void **state)
 {
-    expect_premise("correct", "forge-new-view", "pause=0.01", TC_OPEN);
-    expect_premise("correct", "forge-new-view", NULL, TC_SHOWN);
+    expect_premise("correct", "padded-certificate", "pause=0.01", TC_OPEN);
+    expect_premise("correct", "padded-certificate", NULL, TC_SHOWN);
 }
 
 static void test_a_vote_must_reach_both_halves(void **state)

@@ -30,7 +30,9 @@ static enum tc_verb ask_verdict(struct world *w, const struct tc_message *m)
 static enum tc_verb ask_slot_verdict(struct world *w, const char *type, uint16_t signer, uint16_t to, uint64_t view,
                                      uint64_t sequence, uint8_t mark)
 {
-    return ask_verdict(w, make_slot(w, type, signer, to, view, sequence, mark));
+    struct tc_message *m = make_slot(w, type, signer, to, view, sequence, mark);
+    m->touched = false; /* steps ignore what turncoat has signed for a correct replica */
+    return ask_verdict(w, m);
 }
 
 static struct tc_message *decode_replacement(struct world *w, uint32_t frame)
@@ -381,7 +383,8 @@ static void forge_new_view(void **state)
 {
     struct world *w = begin_attack(4, "forge-new-view", "most=2", NULL);
     assert_true(tc_nodeset_has(&w->plan->traitors, 1));
-    assert_int_equal(ask_slot_verdict(w, "commit", 2, 3, 0, 8, 1), TC_FORWARD); /* a checkpoint may follow soon */
+    assert_int_equal(ask_slot_verdict(w, "pre-prepare", 0, 3, 0, 0, 1), TC_FORWARD); /* the slot under test */
+    assert_int_equal(ask_slot_verdict(w, "commit", 2, 3, 0, 8, 1), TC_FORWARD);      /* a checkpoint may follow soon */
     assert_int_equal(w->plan->op_count, 0);
     assert_int_equal(ask_slot_verdict(w, "commit", 2, 3, 0, 12, 1), TC_FORWARD);
     assert_int_equal(w->plan->ops[0].verb, TC_PAUSE);
@@ -410,18 +413,18 @@ static void hidden_commit(void **state)
     struct world *w = begin_attack(4, "hidden-commit", NULL, NULL);
     assert_int_equal(ask_slot_verdict(w, "prepare", 1, 2, 0, 1, 1), TC_FORWARD);
     enum tc_verb to_two = ask_slot_verdict(w, "commit", 0, 2, 0, 1, 1);
-    uint64_t token = w->plan->timers[0].token;
+    const uint64_t token = w->plan->timers[0].token, due_ns = w->plan->timers[0].due_ns;
     enum tc_verb to_three = ask_slot_verdict(w, "commit", 0, 3, 0, 1, 1);
     assert_true((to_two == TC_HOLD) != (to_three == TC_HOLD));
     assert_int_equal(ask_slot_verdict(w, "commit", 2, 1, 0, 1, 1), TC_HOLD);
+    w->now_ns = due_ns;
     run_timer(w, token);
     assert_int_equal(w->plan->ops[0].verb, TC_PAUSE);
     assert_int_equal(w->plan->ops[0].node, 0);
     w->view = 1;
-    assert_int_equal(ask_verdict(w, make_new_view(w, 2, 2)), TC_FORWARD);
+    assert_int_equal(ask_slot_verdict(w, "prepare", 2, 1, 1, 1, 1), TC_FORWARD);
     assert_int_equal(w->plan->ops[0].verb, TC_RESUME);
-    assert_int_equal(w->plan->ops[1].verb, TC_RELEASE);
-    assert_int_equal(ask_slot_verdict(w, "commit", 2, 1, 1, 1, 1), TC_FORWARD);
+    assert_int_equal(ask_slot_verdict(w, "commit", 2, 1, 0, 1, 1), TC_FORWARD);
     world_free(w);
 }
 

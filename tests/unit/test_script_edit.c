@@ -434,7 +434,8 @@ static void attacks_work_where_the_file_has_the_parts(void **state)
     assert_null(tc_protocol_lacks(tc_protocol_find(w->protocol), tc_script_info(w->script)));
     w->view = 3;
     assert_int_equal(world_begin(w), 0);
-    handles(w, RECEIVE(w, "{\"t\":\"p\",\"v\":3,\"s\":1,\"x\":\"a\"}\n"));
+    handles(w, RECEIVE(w, "{\"t\":\"p\",\"v\":3,\"s\":0,\"x\":\"a\"}\n"));
+    handles(w, RECEIVE(w, "{\"t\":\"v\",\"v\":3,\"s\":4,\"x\":\"a\"}\n"));
     handles(w, RECEIVE(w, "{\"t\":\"n\",\"v\":4,\"o\":[{\"v\":4,\"s\":8,\"x\":\"b\"}]}\n"));
     assert_int_equal(w->plan->verdict.verb, TC_REPLACE);
     static const char forged[] = "{\"t\":\"n\",\"v\":4,\"o\":[{\"t\":\"p\",\"v\":4,\"s\":8,\"x\":\"a!\"}]}\n";
