@@ -15,7 +15,7 @@ static const char *const topics[TOPICS] = {
     [STRICTER] = "The replicas now check these more strictly, which 'turncoat probe --update' records: ",
     [GONE] = "No longer in the messages: ",
     [WAIVED] = "Found, but waived: ",
-    [BEYOND_F] = "Found, but only with more traitors than the cluster must tolerate: ",
+    [BEYOND_F] = "Not counted, because turncoat used the keys of too many replicas: ",
     [UNREACHED] = "scenes that the cluster did not reach: ",
     [SILENT] = "changes to these message types, because even a valid message had no repeatable effect: "};
 
@@ -68,9 +68,14 @@ void tc_probe_remark_map(const json_t *result, json_t **remarks)
         sets[i] = json_object();
     TC_JSON_EACH (item, json_object_get(map, "cells"))
         sort_cell(item, tc_json_true(map, "compared") && !tc_json_true(map, "written"), sets, acting);
-    TC_JSON_EACH (item, json_object_get(map, "findings"))
-        if (tc_item_verdict(result, item) == TC_ROW_ALLOWED)
-            tc_set_add(sets[tc_json_true(item, "waived") ? WAIVED : BEYOND_F], tc_json_string(item, "name"), NULL);
+    TC_JSON_EACH (item, json_object_get(map, "findings")) {
+        const char *name = tc_json_string(item, "name"), *id = tc_json_string(item, "id");
+        json_auto_t *text = json_sprintf("%s on %s", name, tc_json_string(item, "text")); /* names are shared */
+        if (tc_json_true(item, "waived"))
+            tc_set_add(sets[WAIVED], name, NULL);
+        else if (!tc_json_true(item, "tolerated") && !tc_json_find(json_object_get(result, "findings"), "id", id))
+            tc_set_add(sets[BEYOND_F], json_string_value(text), NULL);
+    }
     TC_JSON_KEYS (type, acting)
         json_object_del(sets[SILENT], type);
     for (size_t i = 0; i < TOPICS; i++) {

@@ -219,7 +219,7 @@ static void explain_reaction(const json_t *result, const json_t *item, const str
     if (tc_json_has(item, "name"))
         tc_buf_format(&s->headline, " (finding %s)", tc_json_string(item, "name"));
     if (tc_json_has(item, "tolerated") && !tc_json_is(item, "field", "-"))
-        add_sentence(&s->happened, "Making this message takes ",
+        add_sentence(&s->happened, "To make this message, turncoat used ",
                      tc_json_true(item, "tolerated") ? "no more traitors than the cluster must tolerate"
                                                      : "more traitors than the cluster must tolerate");
     add_sentence(&s->happened, tc_json_is(item, "answer", "accepted") ? "The rule: " : "turncoat saw: ",

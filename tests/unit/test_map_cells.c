@@ -80,9 +80,24 @@ static void a_finding_that_f_traitors_can_cause_stands_for_its_kind(void **state
     assert_int_equal(tc_json_integer(json_array_get(findings, 0), "count"), 3);
 }
 
+static void a_crash_by_too_many_keys_is_tried_with_one_traitor(void **state)
+{
+    json_auto_t *outcome = json_pack("{s:[], s:[]}", "cells", "found");
+    static const char *const variants[] = {"absent", "empty", "wrong"};
+    for (int i = 0; i < 3; i++)
+        json_array_append_new(json_object_get(outcome, "found"),
+                              json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:b}", "kind", "crash", "scene", "prepared",
+                                        "type", "change", "field", "proof.view", "variant", variants[i], "tolerated",
+                                        i == 1, "waived", i == 2));
+    json_auto_t *batches = tc_map_plan_harm(outcome);
+    json_auto_t *expected = json_pack("[[s]]", "prepared: change: field proof.view absent: instead");
+    assert_true(json_equal(batches, expected));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_change_needs_every_run),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_crash_by_too_many_keys_is_tried_with_one_traitor),
+                                       cmocka_unit_test(a_change_needs_every_run),
                                        cmocka_unit_test(a_finding_that_f_traitors_can_cause_stands_for_its_kind)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,7 @@
 /* Judges the variants that the map has newly found accepted. The map cannot, since all replicas are traitors in its
  * runs. Each variant that f traitors could make becomes a point of the attack `experiments`, whose runs have one
  * traitor and all oracles. Their findings join those of the probe, so that a harmful answer is never recorded in
- * silence. */
+ * silence. A crash by more keys is tried too, since it may come before the check of the stale inner signatures. */
 #include "map.h"
 
 #include <stdio.h>
@@ -22,16 +22,19 @@ static bool has_effect(const json_t *cell)
 /* The variants in brackets are valid messages, and a pair with "&" is a finding already. */
 static bool is_due(const json_t *cell)
 {
-    return tc_list_has("new,changed", tc_json_string(cell, "status")) && tc_json_true(cell, "tolerated") &&
-           has_effect(cell) && !strchr("-(", *tc_json_string(cell, "field")) &&
-           !strchr(tc_json_string(cell, "variant"), '&');
+    const bool is_crash = tc_json_is(cell, "kind", "crash") && !tc_json_true(cell, "waived");
+    const bool is_accepted = tc_list_has("new,changed", tc_json_string(cell, "status")) && has_effect(cell);
+    return (tc_json_true(cell, "tolerated") ? is_accepted : is_crash) &&
+           !strchr("-(", *tc_json_string(cell, "field")) && !strchr(tc_json_string(cell, "variant"), '&');
 }
 
 json_t *tc_map_plan_harm(json_t *outcome)
 {
     json_t *batches = json_array();
     size_t used = ARGUMENT_BYTES_MAX;
-    TC_JSON_EACH (cell, json_object_get(outcome, "cells")) {
+    json_auto_t *cells = json_copy(json_object_get(outcome, "cells"));
+    json_array_extend(cells, json_object_get(outcome, "found"));
+    TC_JSON_EACH (cell, cells) {
         char point[POINT_BYTES_MAX + 1];
         if (!is_due(cell))
             continue;
@@ -67,7 +70,7 @@ static bool add_finding(json_t *findings, const char *name, const json_t *run, c
     json_auto_t *finding = tc_probe_make_violation(cause);
     json_t *old = tc_json_find(findings, "id", tc_json_string(cause, "id"));
     tc_json_set(finding, "unprovoked", json_boolean(tc_json_true(cause, "unprovoked")));
-    tc_json_set(finding, "during", json_sprintf("an accepted variant, %s", find_point(run, cause)));
+    tc_json_set(finding, "during", json_sprintf("a variant of the map, %s", find_point(run, cause)));
     tc_json_set(finding, "run", tc_json_text(name));
     tc_json_set(finding, "minimal", json_boolean(is_alone));
     tc_json_set_text(finding, "point", find_point(run, cause));
@@ -122,7 +125,8 @@ json_t *tc_map_judge_harm(const struct tc_job *job, struct tc_error *err)
     /* With another seed, an earlier point may end the run first. So each finding's own point is tried alone. */
     TC_JSON_EACH (finding, json_object_get(outcome, "harm")) {
         json_auto_t *alone = json_pack("[O]", json_object_get(finding, "point"));
-        if (!tc_json_true(finding, "minimal") && !tc_item_is_known(finding) && !tc_job_is_stopped())
+        const bool is_long = !tc_json_true(finding, "minimal") && *tc_json_string(finding, "point");
+        if (is_long && !tc_item_is_known(finding) && !tc_job_is_stopped())
             walk(job, alone, &(int64_t){0}, outcome);
     }
     tc_json_set(outcome, "tried", json_integer(tried < all ? tried : all));

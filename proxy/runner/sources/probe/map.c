@@ -286,7 +286,7 @@ void tc_map_conclude(struct tc_campaign *campaign, json_t *sum, json_t *result)
         tc_json_set(reactions, "judged", json_pack("{s:I, s:I}", "accepted", accepted, "tried", tried));
     if (is_whole && tried < accepted)
         tc_outcome_note(result,
-                        "%lld of the %lld accepted variants could not be staged with one traitor, so the oracles have "
+                        "%lld of the %lld suspect variants could not be staged with one traitor, so the oracles have "
                         "not judged them",
                         accepted - tried, accepted);
     if (!tc_map_has_part(cells, part))

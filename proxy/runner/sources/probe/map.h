@@ -84,8 +84,8 @@ tc_work_fn tc_map_ask_scene, tc_map_ask_type;
 extern const struct tc_attack_kind tc_map_finding_kind;
 /* The name of the next run of the batch with this key. */
 void tc_map_name_run(const char *key, const json_t *outcome, char name[static TC_NAME_MAX]);
-/* The lists of `points` that must judge the newly accepted variants among the cells of an outcome, which gets their
- * number as `accepted`. Released by the caller. */
+/* The lists of `points` that must judge an outcome's newly accepted variants and its crashes by too many keys. It gets
+ * their number as `accepted`. Released by the caller. */
 json_t *tc_map_plan_harm(json_t *outcome);
 /* Runs these points on with the oracles. The outcome has their violations as `harm`, and how many it `tried`. */
 tc_work_fn tc_map_judge_harm;
