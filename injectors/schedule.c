@@ -1,5 +1,7 @@
 #include "schedule.h"
 
+#include "proxy/base/array.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -138,18 +140,11 @@ static int grow_slots(struct tc_schedule *s)
 
 static int grow_lanes(struct tc_schedule *s, uint32_t lane)
 {
-    if (lane < s->lane_count)
-        return 0;
-    uint32_t count = s->lane_count ? s->lane_count : 16;
-    while (count <= lane)
-        count *= 2;
-    struct lane *lanes = realloc(s->lanes, count * sizeof *lanes);
-    if (!lanes)
+    const uint32_t before = s->lane_count;
+    if (!TC_RESERVE(s->lanes, s->lane_count, lane + 1))
         return TC_EMEMORY;
-    s->lanes = lanes;
-    for (uint32_t i = s->lane_count; i < count; i++)
+    for (uint32_t i = before; i < s->lane_count; i++)
         s->lanes[i] = (struct lane){.first = NONE, .last = NONE};
-    s->lane_count = count;
     return 0;
 }
 
@@ -159,19 +154,6 @@ static struct stream *find_stream(const struct lane *lane, uint32_t id)
         if (lane->streams[i].id == id)
             return &lane->streams[i];
     return NULL;
-}
-
-static int grow_streams(struct lane *lane)
-{
-    if (lane->stream_count < lane->stream_capacity)
-        return 0;
-    const uint32_t capacity = lane->stream_capacity * 2 + 2;
-    struct stream *streams = realloc(lane->streams, capacity * sizeof *streams);
-    if (!streams)
-        return TC_EMEMORY;
-    lane->streams = streams;
-    lane->stream_capacity = capacity;
-    return 0;
 }
 
 /* Counts a new FIFO item, and returns when it is due. The lane has room for another stream. */
@@ -239,7 +221,10 @@ int tc_schedule_put_stream(struct tc_schedule *s, uint32_t lane_index, uint32_t 
     assert(lane_index < s->lanes_max);
     if (s->count >= s->items_max || bytes.len > s->bytes_max - s->bytes)
         return TC_ELIMIT;
-    if ((s->count == s->capacity && grow_slots(s)) || grow_lanes(s, lane_index) || grow_streams(&s->lanes[lane_index]))
+    if ((s->count == s->capacity && grow_slots(s)) || grow_lanes(s, lane_index))
+        return TC_EMEMORY;
+    if (!TC_RESERVE(s->lanes[lane_index].streams, s->lanes[lane_index].stream_capacity,
+                    s->lanes[lane_index].stream_count + 1))
         return TC_EMEMORY;
     void *owned = NULL;
     if (bytes.len > 0) {

@@ -11,12 +11,12 @@
 #include <string.h>
 
 #include "oracles/facts/oracles.h"
+#include "proxy/base/array.h"
 
-#define SLICE_NS     100000000u
-#define SLICES_MAX   36000 /* an hour */
-#define SLICES_FIRST 64
-#define SLICES_MIN   5 /* least number of slices in a phase */
-#define FEW          3 /* decisions in the median slice before the attack, for longer slices */
+#define SLICE_NS   100000000u
+#define SLICES_MAX 36000 /* an hour */
+#define SLICES_MIN 5     /* least number of slices in a phase */
+#define FEW        3     /* decisions in the median slice before the attack, for longer slices */
 
 static const struct {
     uint32_t slices;
@@ -72,16 +72,10 @@ static void begin_measured_phase(struct tc_oracle *o, enum tc_run_phase phase, u
 /* Without memory for it the decision is not counted: the rate is only a measurement. */
 static void count_decision(struct tc_oracle *o, uint32_t slice)
 {
-    if (slice >= o->counts_size) {
-        const uint32_t wanted = slice < SLICES_FIRST ? SLICES_FIRST : 2 * slice;
-        const uint32_t size = wanted < SLICES_MAX ? wanted : SLICES_MAX;
-        uint32_t *grown = realloc(o->counts, size * sizeof *grown);
-        if (!grown)
-            return;
-        memset(grown + o->counts_size, 0, (size - o->counts_size) * sizeof *grown);
-        o->counts = grown;
-        o->counts_size = size;
-    }
+    const uint32_t before = o->counts_size;
+    if (!TC_RESERVE(o->counts, o->counts_size, slice + 1))
+        return;
+    memset(o->counts + before, 0, (o->counts_size - before) * sizeof *o->counts);
     o->counts[slice]++;
 }
 

@@ -1,6 +1,7 @@
 #include "buf.h"
 
 #include "oracles/facts/text.h"
+#include "proxy/base/array.h"
 
 #include <math.h>
 #include <sodium.h>
@@ -17,26 +18,8 @@ void tc_buf_free(struct tc_buf *t)
 
 static bool reserve_room(struct tc_buf *t, size_t more)
 {
-    if (t->failed)
-        return false;
-    if (more > TC_BUF_MAX || t->len + more + 1 > TC_BUF_MAX) {
-        t->failed = true;
-        return false;
-    }
-    size_t need = t->len + more + 1;
-    if (need <= t->_capacity)
-        return true;
-    size_t capacity = t->_capacity ? t->_capacity * 2 : 32;
-    while (capacity < need)
-        capacity *= 2;
-    char *data = realloc(t->data, capacity);
-    if (!data) {
-        t->failed = true;
-        return false;
-    }
-    t->data = data;
-    t->_capacity = capacity;
-    return true;
+    t->failed = t->failed || more >= TC_BUF_MAX - t->len || !TC_RESERVE(t->data, t->_capacity, t->len + more + 1);
+    return !t->failed;
 }
 
 void tc_buf_bytes(struct tc_buf *t, const char *bytes, size_t len)

@@ -1,5 +1,8 @@
 #include "twin_queue.h"
 
+#include "proxy/base/array.h"
+#include "proxy/base/order.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,14 +12,8 @@ uint64_t tc_twin_queue_put(struct tc_twin_queue *queue, uint64_t now_ns, uint32_
     const size_t slot = (size_t)(queue->end % TC_TWIN_QUEUE_MAX);
     if (queue->end - queue->first == TC_TWIN_QUEUE_MAX)
         return 0;
-    if (queue->size[slot] < frame.len || !queue->memory[slot]) {
-        const size_t size = frame.len < 512 ? 512 : frame.len;
-        uint8_t *memory = realloc(queue->memory[slot], size);
-        if (!memory)
-            return 0;
-        queue->memory[slot] = memory;
-        queue->size[slot] = size;
-    }
+    if (!TC_RESERVE(queue->memory[slot], queue->size[slot], tc_max(frame.len, 512)))
+        return 0;
     if (frame.len > 0)
         memcpy(queue->memory[slot], frame.data, frame.len);
     queue->items[slot] = (struct tc_twin_message){

@@ -1,5 +1,6 @@
 #include "replay.h"
 
+#include "proxy/base/array.h"
 #include "proxy/base/nodeset.h"
 
 #include <stdlib.h>
@@ -89,14 +90,8 @@ int tc_tape_add_moment(struct tc_tape *tape, const struct tc_moment *moment)
 {
     if (tape->dropped_moments + tape->moment_count == TC_TAPE_ITEMS_MAX)
         return TC_ELIMIT;
-    if (tape->moment_count == tape->_moment_size) {
-        const uint32_t size = tape->_moment_size ? tape->_moment_size * 2 : 256;
-        struct tc_moment *grown = realloc(tape->moments, size * sizeof *grown);
-        if (!grown)
-            return TC_EMEMORY;
-        tape->moments = grown;
-        tape->_moment_size = size;
-    }
+    if (!TC_RESERVE(tape->moments, tape->_moment_size, tape->moment_count + 1))
+        return TC_EMEMORY;
     tape->moments[tape->moment_count++] = *moment;
     return 0;
 }
@@ -106,14 +101,8 @@ int tc_tape_add(struct tc_tape *tape, const struct tc_tape_item *item)
     bool has_failed = false;
     if (tape->dropped_items + tape->item_count == TC_TAPE_ITEMS_MAX || item->moment >= tape->moment_count)
         return TC_ELIMIT;
-    if (tape->item_count == tape->_item_size) {
-        const uint32_t size = tape->_item_size ? tape->_item_size * 2 : 256;
-        struct tc_tape_item *grown = realloc(tape->items, size * sizeof *grown);
-        if (!grown)
-            return TC_EMEMORY;
-        tape->items = grown;
-        tape->_item_size = size;
-    }
+    if (!TC_RESERVE(tape->items, tape->_item_size, tape->item_count + 1))
+        return TC_EMEMORY;
     struct tc_tape_item copy = *item;
     if (item->kind == TC_TAPE_CHECK) {
         copy.check.name = copy_tape_text(tape, item->check.name, &has_failed);

@@ -1,4 +1,5 @@
 #include "history.h"
+#include "proxy/base/array.h"
 #include "proxy/protocol/protocol.h"
 
 #include <stdio.h>
@@ -25,15 +26,7 @@ static void note_dropped(struct tc_history *history, const struct tc_history_ent
 
 static bool has_room(struct tc_history *history)
 {
-    if (history->count < history->size)
-        return history->count < TC_HISTORY_MAX;
-    const uint32_t size = history->size ? 2 * history->size : 256;
-    struct tc_history_operation *operations = realloc(history->operations, size * sizeof *operations);
-    if (!operations)
-        return false;
-    history->operations = operations;
-    history->size = size;
-    return true;
+    return history->count < TC_HISTORY_MAX && TC_RESERVE(history->operations, history->size, history->count + 1);
 }
 
 static void note_answer(struct tc_history *history, const struct tc_history_entry *entry)

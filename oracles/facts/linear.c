@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "proxy/base/array.h"
 #include "proxy/base/random.h"
 
 #define OPEN_MAX     48 /* in progress or open on one key at a time */
@@ -102,13 +103,8 @@ static void close_search(struct search *s, const struct tc_linear_key *key, uint
 static bool keep_states(struct tc_linear_key *key, const struct search *s, uint64_t bit)
 {
     uint32_t kept = 0;
-    if (s->count > key->state_size) {
-        struct tc_linear_state *states = realloc(key->states, s->count * sizeof *states);
-        if (!states)
-            return false;
-        key->states = states;
-        key->state_size = s->count;
-    }
+    if (!TC_RESERVE(key->states, key->state_size, s->count))
+        return false;
     for (uint32_t i = 0; i < s->count; i++)
         if (s->found[i].included & bit)
             key->states[kept++] = (struct tc_linear_state){s->found[i].value, s->found[i].included & ~bit};
@@ -185,37 +181,20 @@ enum tc_linear tc_linear_judge(struct tc_linear_key *key, uint64_t *answers, con
 
 /* ---- the history ---- */
 
-/* Makes room for one more element of `size` bytes and returns the list. NULL: out of memory, the list is unchanged. */
-static void *grow_list(void *list, uint32_t count, uint32_t *room, size_t size)
-{
-    if (count < *room)
-        return list;
-    const uint32_t more = *room ? *room * 2 : 2;
-    void *grown = realloc(list, more * size);
-    if (grown)
-        *room = more;
-    return grown;
-}
-
 static bool note_moment(struct tc_linear_key *key, uint32_t operation, bool ends)
 {
     if (key->moment_count == BATCH_MAX)
         return false;
-    struct tc_linear_moment *moments = grow_list(key->moments, key->moment_count, &key->moment_size, sizeof *moments);
-    if (!moments)
+    if (!TC_RESERVE(key->moments, key->moment_size, key->moment_count + 1))
         return false;
-    key->moments = moments;
     key->moments[key->moment_count++] = (struct tc_linear_moment){.operation = operation, .ends = ends};
     return true;
 }
 
 int tc_linear_begin(struct tc_linear_key *key, const struct tc_linear_operation *operation)
 {
-    struct tc_linear_operation *operations =
-        grow_list(key->operations, key->operation_count, &key->operation_size, sizeof *operations);
-    if (operations)
-        key->operations = operations;
-    if (!operations || !note_moment(key, key->operation_count, false))
+    if (!TC_RESERVE(key->operations, key->operation_size, key->operation_count + 1) ||
+        !note_moment(key, key->operation_count, false))
         return -1;
     key->operations[key->operation_count] = *operation;
     key->outstanding++;

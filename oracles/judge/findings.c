@@ -20,6 +20,7 @@
 #include "internal.h"
 #include "oracles/facts/identity.h"
 #include "oracles/facts/oracles.h"
+#include "proxy/base/array.h"
 
 /* The result of all findings of one oracle. */
 struct outcome {
@@ -167,17 +168,11 @@ static struct tc_finding *find_finding_place(struct tc_judge *judge, struct subs
         drop_repeated_finding(subscriber->findings);
         return &subscriber->findings[count - 1];
     }
-    if (count == subscriber->findings_size) {
-        size_t size = count ? count * 2 : 4;
-        struct tc_finding *grown = realloc(subscriber->findings, size * sizeof *grown);
-        if (!grown) {
-            judge->out_of_memory = true;
-            return NULL;
-        }
-        subscriber->findings = grown;
-        subscriber->findings_size = size;
-        subscriber->judgement.findings = grown;
+    if (!TC_RESERVE(subscriber->findings, subscriber->findings_size, count + 1)) {
+        judge->out_of_memory = true;
+        return NULL;
     }
+    subscriber->judgement.findings = subscriber->findings;
     subscriber->judgement.finding_count++;
     return &subscriber->findings[count];
 }

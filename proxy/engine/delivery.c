@@ -1,20 +1,13 @@
 /* Delivers scheduled messages and timers that are due. */
 #include "internal.h"
-
-#include <stdlib.h>
+#include "proxy/base/array.h"
 
 /* Keeps the item's bytes until the next step. */
 static bool keep_item(struct tc_engine *e, const struct tc_scheduled *item)
 {
-    if (e->popped_count == e->popped_size) {
-        size_t size = e->popped_size ? e->popped_size * 2 : 64;
-        struct tc_scheduled *popped = realloc(e->popped, size * sizeof *popped);
-        if (!popped) {
-            e->out_of_memory = true;
-            return false;
-        }
-        e->popped = popped;
-        e->popped_size = size;
+    if (!TC_RESERVE(e->popped, e->popped_size, e->popped_count + 1)) {
+        e->out_of_memory = true;
+        return false;
     }
     e->popped[e->popped_count++] = *item;
     return true;

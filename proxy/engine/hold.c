@@ -1,5 +1,6 @@
 /* Messages on hold: a script withholds them under a name and releases them by it. Later messages overtake them. */
 #include "internal.h"
+#include "proxy/base/array.h"
 #include "stream.h"
 
 #include <stdlib.h>
@@ -24,17 +25,9 @@ static bool reserve_held(struct tc_engine *e, size_t len)
 {
     if (e->held_count >= e->config.schedule_items_max || len > e->config.schedule_bytes_max - e->held_bytes)
         return false;
-    if (e->held_count < e->held_size)
-        return true;
-    size_t size = e->held_size ? e->held_size * 2 : 32;
-    struct tc_held *held = realloc(e->held, size * sizeof *held);
-    if (!held) {
-        e->out_of_memory = true;
-        return false;
-    }
-    e->held = held;
-    e->held_size = size;
-    return true;
+    const bool has_room = TC_RESERVE(e->held, e->held_size, e->held_count + 1);
+    e->out_of_memory |= !has_room;
+    return has_room;
 }
 
 bool tc_engine_hold(struct tc_engine *e, uint32_t conn, const struct tc_message *m, const struct tc_verdict *verdict,

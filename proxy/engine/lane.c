@@ -4,6 +4,7 @@
  * The bytes in lane->in precede those of the event. A frame that spans both is completed in lane->in and copied out, so
  * that the rest of the event is again handled in place. */
 #include "internal.h"
+#include "proxy/base/array.h"
 #include "stream.h"
 
 #include <stdlib.h>
@@ -15,17 +16,9 @@
 
 static int append_input(struct tc_engine *e, struct tc_lane *lane, struct tc_slice bytes)
 {
-    if (bytes.len > lane->in_size - lane->in_len) {
-        size_t size = lane->in_size ? lane->in_size : 512;
-        while (size - lane->in_len < bytes.len)
-            size *= 2;
-        uint8_t *in = realloc(lane->in, size);
-        if (!in) {
-            e->out_of_memory = true;
-            return TC_EMEMORY;
-        }
-        lane->in = in;
-        lane->in_size = size;
+    if (!TC_RESERVE(lane->in, lane->in_size, lane->in_len + bytes.len)) {
+        e->out_of_memory = true;
+        return TC_EMEMORY;
     }
     if (bytes.len > 0)
         memcpy(lane->in + lane->in_len, bytes.data, bytes.len);

@@ -2,6 +2,7 @@
  * write that it describes. */
 #include "instant.h"
 #include "internal.h"
+#include "proxy/base/array.h"
 #include "retain.h"
 
 #include <stdlib.h>
@@ -35,26 +36,11 @@ void tc_pool_free(struct tc_pool *pool)
     *pool = (struct tc_pool){0};
 }
 
-static int reserve_actions(struct tc_action_list *list, size_t count)
-{
-    if (count <= list->size)
-        return 0;
-    size_t size = list->size ? list->size : 64;
-    while (size < count)
-        size *= 2;
-    struct tc_action *items = realloc(list->items, size * sizeof *items);
-    if (!items)
-        return TC_EMEMORY;
-    list->items = items;
-    list->size = size;
-    return 0;
-}
-
 static inline struct tc_action *append_action(struct tc_engine *e, struct tc_action_list *list,
                                               enum tc_action_kind kind)
 {
     struct tc_action *action = &e->scratch_action;
-    if (list->count >= list->size && reserve_actions(list, list->count + 1))
+    if (!TC_RESERVE(list->items, list->size, list->count + 1))
         e->out_of_memory = true;
     else
         action = &list->items[list->count++];
@@ -222,15 +208,10 @@ void tc_engine_retire(struct tc_engine *e, void *memory)
 {
     if (!memory)
         return;
-    if (e->retired_count == e->retired_size) {
-        size_t size = e->retired_size ? e->retired_size * 2 : 16;
-        void **retired = realloc(e->retired, size * sizeof *retired);
-        if (!retired) { /* leaked, because an action may still point to it; the run ends anyway */
-            e->out_of_memory = true;
-            return;
-        }
-        e->retired = retired;
-        e->retired_size = size;
+    if (!TC_RESERVE(e->retired, e->retired_size,
+                    e->retired_count + 1)) { /* leaked, because an action may still point to it; the run ends anyway */
+        e->out_of_memory = true;
+        return;
     }
     e->retired[e->retired_count++] = memory;
 }
@@ -273,7 +254,7 @@ static struct tc_action *join_actions(struct tc_engine *e, size_t later)
         return first;
     if (acts->count <= TC_LATER_FIRST)
         return memcpy(first - acts->count, acts->items, acts->count * sizeof *first);
-    if (reserve_actions(&e->acts, acts->count + later)) {
+    if (!TC_RESERVE(e->acts.items, e->acts.size, acts->count + later)) {
         e->out_of_memory = true;
         return NULL;
     }

@@ -1,6 +1,7 @@
 /* Connections: accept, connect, close, identification of the connecting node, back-pressure. */
 #include "internal.h"
 #include "note.h"
+#include "proxy/base/array.h"
 #include "proxy/base/names.h"
 #include "proxy/wire/link/link.h"
 
@@ -91,17 +92,10 @@ void tc_engine_ends(const struct tc_engine *e, uint32_t conn, uint16_t *from, ui
 
 static struct tc_pair *create_pair(struct tc_engine *e, uint32_t number)
 {
-    if (number >= e->pair_count) {
-        uint32_t count = e->pair_count ? e->pair_count : 64;
-        while (count <= number)
-            count *= 2;
-        struct tc_pair **pairs = realloc(e->pairs, count * sizeof *pairs);
-        if (!pairs)
-            return NULL;
-        memset(pairs + e->pair_count, 0, (count - e->pair_count) * sizeof *pairs);
-        e->pairs = pairs;
-        e->pair_count = count;
-    }
+    const uint32_t before = e->pair_count;
+    if (!TC_RESERVE(e->pairs, e->pair_count, number + 1))
+        return NULL;
+    memset(e->pairs + before, 0, (e->pair_count - before) * sizeof *e->pairs);
     if (!e->pairs[number])
         e->pairs[number] = calloc(1, sizeof *e->pairs[number]);
     return e->pairs[number];

@@ -1,6 +1,7 @@
 /* A decision is emitted once it is known whether it took effect. Until then it is stored here. */
 #include "internal.h"
 
+#include "proxy/base/array.h"
 #include "proxy/base/fault_kinds.h"
 
 #include <stdlib.h>
@@ -45,16 +46,13 @@ struct tc_decision tc_engine_decide(struct tc_engine *e, enum tc_verb verb, cons
 
 static int grow_pending(struct tc_engine *e)
 {
-    uint32_t size = e->pending_size ? e->pending_size * 2 : 64;
-    struct tc_pending *pending = realloc(e->pending, size * sizeof *pending);
-    if (!pending)
+    const uint32_t before = e->pending_size;
+    if (!TC_RESERVE(e->pending, e->pending_size, before + 1))
         return TC_EMEMORY;
-    e->pending = pending;
-    for (uint32_t i = size; i > e->pending_size; i--) {
-        pending[i - 1] = (struct tc_pending){.next_free = e->pending_free};
+    for (uint32_t i = e->pending_size; i > before; i--) {
+        e->pending[i - 1] = (struct tc_pending){.next_free = e->pending_free};
         e->pending_free = i - 1;
     }
-    e->pending_size = size;
     return 0;
 }
 

@@ -2,6 +2,7 @@
  * frames written in one step are encrypted together at its end, so that small messages share an encrypted frame. */
 #include "internal.h"
 #include "note.h"
+#include "proxy/base/array.h"
 #include "proxy/base/names.h"
 #include "proxy/base/random.h"
 #include "stream.h"
@@ -319,15 +320,9 @@ void tc_engine_transport_dirty(struct tc_engine *e, uint32_t conn, struct tc_pai
 {
     if (pair->sealing)
         return;
-    if (e->sealing_count == e->sealing_size) {
-        const size_t size = e->sealing_size ? e->sealing_size * 2 : 16;
-        uint32_t *sealing = realloc(e->sealing, size * sizeof *sealing);
-        if (!sealing) {
-            e->out_of_memory = true;
-            return;
-        }
-        e->sealing = sealing;
-        e->sealing_size = size;
+    if (!TC_RESERVE(e->sealing, e->sealing_size, e->sealing_count + 1)) {
+        e->out_of_memory = true;
+        return;
     }
     pair->sealing = true;
     e->sealing[e->sealing_count++] = conn & ~1u;

@@ -2,6 +2,7 @@
 
 #include "groups.h"
 #include "protocol.h"
+#include "proxy/base/array.h"
 #include "proxy/base/nodeset.h"
 
 #include <stdlib.h>
@@ -29,18 +30,11 @@ struct tc_powers {
 
 static bool insert_set(struct tc_powers *powers, const struct tc_power_set *set)
 {
-    if (powers->count == powers->size) {
-        const size_t size = powers->size ? 2 * powers->size : 4;
-        struct tc_power_set *sets = size > SETS_MAX ? NULL : realloc(powers->sets, size * sizeof *sets);
-        if (sets) {
-            powers->sets = sets;
-            powers->size = size;
-        } else if (powers->count > 1) {
-            powers->count /= 2;
-            memmove(powers->sets, powers->sets + powers->count, powers->count * sizeof *powers->sets);
-        } else {
+    if (powers->count == SETS_MAX || !TC_RESERVE(powers->sets, powers->size, powers->count + 1)) {
+        if (powers->count <= 1)
             return false;
-        }
+        powers->count /= 2;
+        memmove(powers->sets, powers->sets + powers->count, powers->count * sizeof *powers->sets);
     }
     size_t at = powers->count;
     while (at > 0 && powers->sets[at - 1].from > set->from)

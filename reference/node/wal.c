@@ -1,6 +1,7 @@
 /* Files of the write-ahead log. tc_wal_scan (wal_scan.c) reads their bytes without I/O. */
 #include "wal.h"
 
+#include "proxy/base/array.h"
 #include "proxy/base/files/files.h"
 #include "wal_format.h"
 
@@ -241,28 +242,12 @@ int tc_wal_open(const char *dir, tc_wal_record_fn *each, void *self, struct tc_w
     return 0;
 }
 
-/* Reserves `len` more pending bytes. */
-static int reserve_pending(struct tc_wal *wal, size_t len)
-{
-    size_t capacity = wal->pending_capacity ? wal->pending_capacity : 65536;
-    while (capacity < wal->pending_len + len)
-        capacity *= 2;
-    if (capacity == wal->pending_capacity)
-        return 0;
-    uint8_t *grown = realloc(wal->pending, capacity);
-    if (!grown)
-        return TC_EMEMORY;
-    wal->pending = grown;
-    wal->pending_capacity = capacity;
-    return 0;
-}
-
 int tc_wal_append(struct tc_wal *wal, struct tc_slice record)
 {
     if (record.len == 0 || record.len > TC_WAL_RECORD_MAX)
         return TC_ELIMIT;
     size_t len = tc_wal_record_size(record.len);
-    if (reserve_pending(wal, len) < 0)
+    if (!TC_RESERVE(wal->pending, wal->pending_capacity, wal->pending_len + len))
         return TC_EMEMORY;
     uint64_t number = wal->snapshot ? wal->number + 1 : wal->number;
     uint64_t durable = wal->snapshot ? 0 : wal->durable;

@@ -1,5 +1,7 @@
 #include "scan.h"
 
+#include "proxy/base/array.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <stdbool.h>
@@ -33,14 +35,8 @@ static void find_merged_time(const char *parent, const char *name, char text[sta
 
 static bool add_found(struct tc_index_scan *scan, const char *parent, const char *group, const char *name)
 {
-    if (scan->count == scan->_capacity) {
-        const size_t capacity = scan->_capacity ? 2 * scan->_capacity : 256;
-        struct tc_index_found *more = reallocarray(scan->found, capacity, sizeof *more);
-        if (!more)
-            return false;
-        scan->found = more;
-        scan->_capacity = capacity;
-    }
+    if (!TC_RESERVE(scan->found, scan->_capacity, scan->count + 1))
+        return false;
     struct tc_index_found *found = &scan->found[scan->count];
     *found = (struct tc_index_found){0};
     if (has_time(name))

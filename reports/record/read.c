@@ -1,6 +1,7 @@
 #include "read.h"
 
 #include "parse.h"
+#include "proxy/base/array.h"
 #include "reports/json_lines.h"
 
 #include <stdio.h>
@@ -32,14 +33,8 @@ static bool read_observation(const json_t *line, struct tc_arena *arena, struct 
 static int add_event(struct tc_record_events *events, uint64_t time_ns, const struct tc_observation *o,
                      struct tc_error *err)
 {
-    if (events->count == events->size) {
-        size_t wanted = events->size ? events->size * 2 : 1024;
-        struct tc_record_event *grown = realloc(events->items, wanted * sizeof *grown);
-        if (!grown)
-            return tc_error_set(err, TC_EMEMORY, "no memory for %zu observations", wanted);
-        events->items = grown;
-        events->size = wanted;
-    }
+    if (!TC_RESERVE(events->items, events->size, events->count + 1))
+        return tc_error_set(err, TC_EMEMORY, "no memory for %zu observations", events->count + 1);
     events->items[events->count++] = (struct tc_record_event){time_ns, *o};
     return 0;
 }

@@ -3,6 +3,7 @@
 #include "suite.h"
 
 #include "lua/host/api/probe.h"
+#include "proxy/base/array.h"
 #include "reference/replica/replica.h"
 
 #include <stdio.h>
@@ -91,14 +92,8 @@ static int add_case(struct list *l, const struct tc_suite_case *made, const char
 {
     if (l->count == TC_SUITE_CASES_MAX)
         return tc_error_set(err, TC_EUSAGE, "a suite has at most %d cases", TC_SUITE_CASES_MAX);
-    if (l->count == l->room) {
-        const uint32_t room = l->room ? 2 * l->room : 32;
-        struct tc_suite_case *cases = realloc(l->cases, room * sizeof *cases);
-        if (!cases)
-            return tc_error_set(err, TC_EMEMORY, "out of memory");
-        l->cases = cases;
-        l->room = room;
-    }
+    if (!TC_RESERVE(l->cases, l->room, l->count + 1))
+        return tc_error_set(err, TC_EMEMORY, "out of memory");
     struct tc_suite_case *c = &l->cases[l->count];
     *c = *made;
     write_case_name(c, name);

@@ -1,11 +1,11 @@
 /* A model's messages between Lua tables and protobuf. The decoder takes only what the encoder could have written, so
  * that a node never acts on bytes which the description reads differently. */
 #include "internal.h"
+#include "proxy/base/array.h"
 #include "proxy/base/cursor.h"
 #include "proxy/protocol/wire.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define NUMBER_MAX   (INT64_C(1) << 53)
@@ -19,15 +19,9 @@ enum { TYPE = 1, SENDER, BODY, SIGNATURE, ENVELOPE_END }; /* fields of an envelo
 
 void tc_model_put(lua_State *L, struct tc_replica *node, const void *bytes, size_t len)
 {
-    if (len > node->size - node->len) {
-        const size_t size = 2 * (node->len + len) + 1024;
-        uint8_t *grown = node->len + len <= 4 * (size_t)TC_FRAME_MAX ? realloc(node->bytes, size) : NULL;
-        if (!grown) {
-            luaL_error(L, "the value is too long to be encoded");
-            return;
-        }
-        node->bytes = grown;
-        node->size = size;
+    if (node->len + len > 4 * (size_t)TC_FRAME_MAX || !TC_RESERVE(node->bytes, node->size, node->len + len)) {
+        luaL_error(L, "the value is too long to be encoded");
+        return;
     }
     if (len > 0)
         memcpy(node->bytes + node->len, bytes, len);

@@ -2,11 +2,11 @@
 #include "internal.h"
 #include "lua/host/api/internal.h"
 #include "lua/host/api/plain.h"
+#include "proxy/base/array.h"
 #include "proxy/protocol/wire.h"
 #include "proxy/wire/described/value.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define OUTPUTS_MAX  65536 /* of one step */
@@ -21,15 +21,8 @@ static struct tc_replica *get_node(lua_State *L)
 
 static struct tc_output *add_output(lua_State *L, struct tc_replica *node, enum tc_output_kind kind)
 {
-    if (node->output_count == node->output_size) {
-        const size_t size = node->output_size ? 2 * node->output_size : 32;
-        struct tc_output *grown = size <= OUTPUTS_MAX ? realloc(node->outputs, size * sizeof *grown) : NULL;
-        if (!grown)
-            luaL_error(L, "more than %d messages and reports in one step (an endless loop?)", OUTPUTS_MAX);
-        assert(grown);
-        node->outputs = grown;
-        node->output_size = size;
-    }
+    if (node->output_count == OUTPUTS_MAX || !TC_RESERVE(node->outputs, node->output_size, node->output_count + 1))
+        luaL_error(L, "more than %d messages and reports in one step (an endless loop?)", OUTPUTS_MAX);
     struct tc_output *output = &node->outputs[node->output_count++];
     output->kind = kind;
     output->to = TC_NODE_NONE;

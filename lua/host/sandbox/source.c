@@ -2,6 +2,7 @@
  * where its keys were written) and show what the script uses before it runs. */
 #include "sandbox.h"
 
+#include "proxy/base/array.h"
 #include "proxy/base/clean.h"
 
 #include <ctype.h>
@@ -40,14 +41,8 @@ static int peek_char(const struct scanner *s, size_t ahead)
 static bool add_token(struct scanner *s, char type, size_t start, uint32_t line)
 {
     struct tc_source *source = s->source;
-    if (source->token_count == s->capacity) {
-        size_t capacity = s->capacity ? s->capacity * 2 : 512;
-        struct tc_token *grown = realloc(source->tokens, capacity * sizeof *grown);
-        if (!grown)
-            return false;
-        source->tokens = grown;
-        s->capacity = capacity;
-    }
+    if (!TC_RESERVE(source->tokens, s->capacity, source->token_count + 1))
+        return false;
     source->tokens[source->token_count++] =
         (struct tc_token){.start = (uint32_t)start, .len = (uint32_t)(s->at - start), .line = line, .type = type};
     return true;
@@ -198,20 +193,12 @@ static int classify_read_error(int reason)
 static int read_source_text(FILE *file, struct tc_source *source, struct tc_error *err)
 {
     size_t capacity = 0;
-    for (;;) {
-        if (source->len == capacity) {
-            if (capacity >= TC_SOURCE_MAX)
-                return tc_error_set(err, TC_ELIMIT, "%s: larger than %zu bytes", source->path, TC_SOURCE_MAX);
-            capacity = capacity ? capacity * 2 : 8192;
-            char *grown = realloc(source->text, capacity);
-            if (!grown)
-                return tc_error_set(err, TC_EMEMORY, "%s: out of memory", source->path);
-            source->text = grown;
-        }
-        size_t got = fread(source->text + source->len, 1, capacity - source->len, file);
-        source->len += got;
-        if (got == 0)
-            break;
+    while (source->len == capacity) {
+        if (capacity >= TC_SOURCE_MAX)
+            return tc_error_set(err, TC_ELIMIT, "%s: larger than %zu bytes", source->path, TC_SOURCE_MAX);
+        if (!TC_RESERVE(source->text, capacity, source->len + 8192))
+            return tc_error_set(err, TC_EMEMORY, "%s: out of memory", source->path);
+        source->len += fread(source->text + source->len, 1, capacity - source->len, file);
     }
     if (ferror(file))
         return tc_error_set(err, classify_read_error(errno), "%s: %s", source->path, strerror(errno));

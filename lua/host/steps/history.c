@@ -1,5 +1,7 @@
 #include "history.h"
 
+#include "proxy/base/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -59,14 +61,8 @@ static struct tc_slice keep_frame(struct tc_step_history *h, struct tc_slice fra
 
 static bool append_sighting(struct tc_step_history *h, const struct tc_sighting *s)
 {
-    if (h->count == h->size) {
-        const size_t size = h->size ? 2 * h->size : 256;
-        struct tc_sighting *items = realloc(h->items, size * sizeof *items);
-        if (!items)
-            return false;
-        h->items = items;
-        h->size = size;
-    }
+    if (!TC_RESERVE(h->items, h->size, h->count + 1))
+        return false;
     const struct tc_slice frame = keep_frame(h, s->frame);
     if (frame.len != s->frame.len)
         return false;

@@ -9,6 +9,7 @@
  * it begins with "{", or if it is a pipe. A directory is searched recursively for these endings, except for hidden
  * files and links to directories. */
 #include "interchange.h"
+#include "proxy/base/array.h"
 #include "proxy/base/characters.h"
 
 #include <errno.h>
@@ -26,18 +27,6 @@ struct reader {
     const char *text, *at, *end;
     struct tc_error *err;
 };
-
-/* Makes room for one more element. NULL: out of memory; `items` stays valid then. */
-static void *grow(void *items, size_t count, size_t *room, size_t size)
-{
-    if (count < *room)
-        return items;
-    const size_t wanted = *room > 0 ? 2 * *room : 4096;
-    void *larger = realloc(items, wanted * size);
-    if (larger)
-        *room = wanted;
-    return larger;
-}
 
 /* ---- values ---- */
 
@@ -107,10 +96,8 @@ static int read_records(struct reader *r, const json_t *entry, bool is_block)
         struct tc_interchange_record record = {.entry = (uint32_t)h->entry_count - 1, .place = i, .is_block = is_block};
         if (read_record(r, json_array_get(list, i), &record) != 0)
             return tc_error_wrap(r->err, "%s[%u]", name, i);
-        struct tc_interchange_record *records = grow(h->records, h->record_count, &h->_record_room, sizeof record);
-        if (!records)
+        if (!TC_RESERVE(h->records, h->_record_room, h->record_count + 1))
             return tc_error_set(r->err, TC_EMEMORY, "out of memory");
-        h->records = records;
         h->records[h->record_count++] = record;
     }
     return 0;
@@ -127,10 +114,8 @@ static int read_entry(struct reader *r, const json_t *value, uint32_t place)
     if (h->entry_count == TC_INTERCHANGE_RECORDS_MAX)
         return tc_error_set(r->err, TC_EUSAGE, "the files have more than %zu entries; check fewer keys at a time",
                             TC_INTERCHANGE_RECORDS_MAX);
-    struct tc_interchange_entry *entries = grow(h->entries, h->entry_count, &h->_entry_room, sizeof entry);
-    if (!entries)
+    if (!TC_RESERVE(h->entries, h->_entry_room, h->entry_count + 1))
         return tc_error_set(r->err, TC_EMEMORY, "out of memory");
-    h->entries = entries;
     h->entries[h->entry_count++] = entry;
     const int rc = read_records(r, value, true);
     return rc != 0 ? rc : read_records(r, value, false);
@@ -288,10 +273,8 @@ static int read_stream(gzFile file, char **text, size_t *len, struct tc_error *e
 {
     size_t room = 0;
     while (*len < TC_INTERCHANGE_FILE_MAX) {
-        char *larger = grow(*text, *len, &room, 1);
-        if (!larger)
+        if (!TC_RESERVE(*text, room, *len + 4096))
             return tc_error_set(err, TC_EMEMORY, "out of memory");
-        *text = larger;
         *len += gzfread(*text + *len, 1, room - *len, file);
         if (*len < room)
             return check_end(file, err);

@@ -1,5 +1,7 @@
 #include "tool.h"
+#include "proxy/base/array.h"
 #include "proxy/base/files/files.h"
+#include "proxy/base/order.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -219,13 +221,8 @@ static char *read_all(const struct tc_tool *tool)
     size_t len = 0, size = 0;
     char *text = NULL;
     for (ssize_t got = 1; got != 0; len += (size_t)got) {
-        char *larger = text;
-        if (len + 1 >= size) {
-            size = size ? 2 * size : 4096;
-            larger = size <= OUTPUT_MAX ? realloc(text, size) : NULL;
-        }
-        text = larger ? larger : text;
-        got = larger ? read_output(tool, text + len, size - len - 1) : -1;
+        const bool has_room = len + 1 < OUTPUT_MAX && TC_RESERVE(text, size, tc_max(len + 2, 4096));
+        got = has_room ? read_output(tool, text + len, size - len - 1) : -1;
         if (got < 0) {
             free(text);
             return NULL;

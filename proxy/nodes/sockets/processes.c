@@ -1,5 +1,7 @@
 #include "processes.h"
 
+#include "proxy/base/array.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -10,29 +12,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Makes room for one more entry of `entry` bytes. */
-static int grow_list(void **list, size_t count, size_t *size, size_t max, size_t entry)
-{
-    if (count < *size)
-        return 0;
-    const size_t wanted = *size ? 2 * *size : 256;
-    if (wanted > max)
-        return TC_ELIMIT;
-    void *larger = realloc(*list, wanted * entry);
-    if (!larger)
-        return TC_EMEMORY;
-    *list = larger;
-    *size = wanted;
-    return 0;
-}
-
 static int add_holder(struct tc_processes *p, uint32_t inode)
 {
-    const int result =
-        grow_list((void **)&p->holders, p->holder_count, &p->holder_size, TC_SOCKET_HOLDERS_MAX, sizeof *p->holders);
-    if (result == 0)
-        p->holders[p->holder_count++] = (struct tc_socket_holder){inode, (uint32_t)p->count};
-    return result;
+    if (p->holder_count == TC_SOCKET_HOLDERS_MAX)
+        return TC_ELIMIT;
+    if (!TC_RESERVE(p->holders, p->holder_size, p->holder_count + 1))
+        return TC_EMEMORY;
+    p->holders[p->holder_count++] = (struct tc_socket_holder){inode, (uint32_t)p->count};
+    return 0;
 }
 
 /* Adds the sockets among the descriptors of the process that is about to be added. */
@@ -65,9 +52,11 @@ static int read_process(struct tc_processes *p, pid_t pid)
 {
     char path[32];
     struct stat netspace;
-    int result = grow_list((void **)&p->list, p->count, &p->size, TC_PROCESSES_MAX, sizeof *p->list);
-    if (result)
-        return result;
+    int result = 0;
+    if (p->count == TC_PROCESSES_MAX)
+        return TC_ELIMIT;
+    if (!TC_RESERVE(p->list, p->size, p->count + 1))
+        return TC_EMEMORY;
     snprintf(path, sizeof path, "/proc/%d", (int)pid);
     const int process = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (process < 0)

@@ -2,6 +2,7 @@
 #include "sockets.h"
 
 #include "internal.h"
+#include "proxy/base/array.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -10,14 +11,8 @@
 
 static bool append_socket(struct tc_socket **list, size_t *count, size_t *size, const struct tc_socket *socket)
 {
-    if (*count == *size) {
-        const size_t wanted = *size ? 2 * *size : 64;
-        struct tc_socket *larger = wanted <= TC_SOCKETS_MAX ? realloc(*list, wanted * sizeof **list) : NULL;
-        if (!larger)
-            return false;
-        *list = larger;
-        *size = wanted;
-    }
+    if (*count == TC_SOCKETS_MAX || !TC_RESERVE(*list, *size, *count + 1))
+        return false;
     (*list)[(*count)++] = *socket;
     return true;
 }

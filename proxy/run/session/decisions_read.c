@@ -1,5 +1,6 @@
 #include "decisions_internal.h"
 
+#include "proxy/base/array.h"
 #include "proxy/base/names.h"
 #include "proxy/base/random.h"
 #include "proxy/base/worlds.h"
@@ -318,16 +319,9 @@ static void read_other(struct tc_decisions_reader *r, const json_t *line, struct
 
 static void read_answer(struct tc_decisions_reader *r, const json_t *line)
 {
-    if (r->count == r->size) {
-        const size_t size = r->size ? r->size * 2 : 256;
-        struct tc_decisions_entry *grown =
-            size <= 2 * (size_t)TC_TAPE_ITEMS_MAX ? realloc(r->entries, size * sizeof *grown) : NULL;
-        if (!grown) {
-            tc_decisions_error(r, TC_ELIMIT, "too many decisions");
-            return;
-        }
-        r->entries = grown;
-        r->size = size;
+    if (r->count == 2 * (size_t)TC_TAPE_ITEMS_MAX || !TC_RESERVE(r->entries, r->size, r->count + 1)) {
+        tc_decisions_error(r, TC_ELIMIT, "too many decisions");
+        return;
     }
     struct tc_decisions_entry *e = &r->entries[r->count++];
     memset(e, 0, sizeof *e);

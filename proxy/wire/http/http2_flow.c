@@ -1,6 +1,7 @@
 /* The messages of one direction of a call. Those that the engine has are noted: only when each was sent on or dropped
  * may the end of the stream follow them. */
 #include "http2_parts.h"
+#include "proxy/base/array.h"
 #include "proxy/base/random.h"
 
 #include <stdlib.h>
@@ -8,15 +9,9 @@
 
 int tc_flow_keep(struct tc_flow *flow, struct tc_flow_message message, struct tc_slice body)
 {
-    if (flow->message_count == flow->message_size) {
-        const size_t size = flow->message_size ? flow->message_size * 2 : 4;
-        struct tc_flow_message *messages = realloc(flow->messages, size * sizeof *messages);
-        if (!messages) {
-            tc_bytes_free(&message.packed);
-            return TC_EMEMORY;
-        }
-        flow->messages = messages;
-        flow->message_size = size;
+    if (!TC_RESERVE(flow->messages, flow->message_size, flow->message_count + 1)) {
+        tc_bytes_free(&message.packed);
+        return TC_EMEMORY;
     }
     message.hash = tc_random_fold_bytes(1, body);
     flow->messages[flow->message_count++] = message;

@@ -10,6 +10,8 @@
  * reader or a delay slows the sender down, and dropped bytes do not. Streams keep their numbers. */
 #include "yamux.h"
 
+#include "proxy/base/array.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -59,14 +61,8 @@ static int add_stream(struct tc_yamux *y, unsigned opener, uint32_t id)
         return tc_error_set(y->base.err, TC_EMALFORMED, "the node opens stream %u of yamux, which is in use", id);
     if (y->stream_count == TC_YAMUX_STREAMS_MAX)
         return tc_error_set(y->base.err, TC_ELIMIT, "more than %d streams of yamux are open", TC_YAMUX_STREAMS_MAX);
-    if (y->stream_count == y->stream_size) {
-        const size_t size = y->stream_size ? 2 * y->stream_size : 16;
-        struct tc_yamux_stream **streams = realloc(y->streams, size * sizeof(struct tc_yamux_stream *));
-        if (!streams)
-            return TC_EMEMORY;
-        y->streams = streams;
-        y->stream_size = size;
-    }
+    if (!TC_RESERVE(y->streams, y->stream_size, y->stream_count + 1))
+        return TC_EMEMORY;
     struct tc_yamux_stream *s = malloc(sizeof *s);
     if (!s)
         return TC_EMEMORY;

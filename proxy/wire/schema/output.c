@@ -1,5 +1,8 @@
 #include "output.h"
 
+#include "proxy/base/array.h"
+#include "proxy/base/order.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,20 +17,11 @@ bool tc_output_fail(struct tc_output *out, int rc)
 
 bool tc_output_put(struct tc_output *out, const void *data, size_t len)
 {
-    if (out->rc != 0)
-        return false;
-    if (len > TC_LARGE_FRAME_MAX - out->len)
+    if (out->rc != 0 || len == 0)
+        return out->rc == 0;
+    if (len > TC_LARGE_FRAME_MAX - out->len || !TC_RESERVE(out->data, out->size, tc_max(out->len + len, SIZE_MIN)))
         return tc_output_fail(out, TC_ELIMIT);
-    if (len > out->size - out->len) {
-        const size_t size = 2 * (out->len + len) + SIZE_MIN;
-        uint8_t *grown = realloc(out->data, size);
-        if (!grown)
-            return tc_output_fail(out, TC_ELIMIT);
-        out->data = grown;
-        out->size = size;
-    }
-    if (len > 0)
-        memcpy(out->data + out->len, data, len);
+    memcpy(out->data + out->len, data, len);
     out->len += len;
     return true;
 }

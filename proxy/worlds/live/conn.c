@@ -1,6 +1,7 @@
 /* Reads and writes one connection. The hot path is one recv, one engine step and one send; other system calls are
  * needed only when a queue fills or empties. */
 #include "internal.h"
+#include "proxy/base/array.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -38,16 +39,8 @@ static int append_to_queue(struct tc_live_queue *queue, struct tc_slice bytes)
         queue->head = 0;
         queue->tail = length;
     }
-    if (bytes.len > queue->size - queue->tail) {
-        size_t size = queue->size ? queue->size : 4096;
-        while (size - queue->tail < bytes.len)
-            size *= 2;
-        uint8_t *data = realloc(queue->data, size);
-        if (!data)
-            return TC_EMEMORY;
-        queue->data = data;
-        queue->size = size;
-    }
+    if (!TC_RESERVE(queue->data, queue->size, queue->tail + bytes.len))
+        return TC_EMEMORY;
     memcpy(queue->data + queue->tail, bytes.data, bytes.len);
     queue->tail += bytes.len;
     return 0;

@@ -5,6 +5,7 @@
 #include "proxy/base/files/files.h"
 #include "proxy/base/nodeset.h"
 
+#include "proxy/base/array.h"
 #include "repeats.h"
 #include "upgrade.h"
 
@@ -179,18 +180,9 @@ static void handle_line(struct tc_live_stream *stream, struct tc_slice line)
 
 static bool append_line(struct tc_live_source *source, struct tc_slice part)
 {
-    if (part.len > TC_LIVE_LINE_MAX - source->line_len)
+    if (part.len > TC_LIVE_LINE_MAX - source->line_len ||
+        !TC_RESERVE(source->line, source->line_size, source->line_len + part.len))
         return false;
-    if (part.len > source->line_size - source->line_len) {
-        size_t size = source->line_size ? source->line_size : 1024;
-        while (size < source->line_len + part.len)
-            size *= 2;
-        uint8_t *line = realloc(source->line, size);
-        if (!line)
-            return false;
-        source->line = line;
-        source->line_size = size;
-    }
     memcpy(source->line + source->line_len, part.data, part.len);
     source->line_len += part.len;
     return true;

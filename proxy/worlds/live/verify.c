@@ -2,6 +2,7 @@
  * The queue is bounded. If it is full, the result is "not verified" at once, which is counted and reported by an
  * observation. */
 #include "internal.h"
+#include "proxy/base/array.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -71,14 +72,8 @@ static enum result verify_frame(const struct tc_live_verify *verify, struct tc_a
 /* Under lock. */
 static bool add_result(struct tc_live_verify *verify, uint64_t token, enum result result)
 {
-    if (verify->answer_count == verify->answer_size) {
-        const size_t size = verify->answer_size ? 2 * verify->answer_size : 64;
-        struct answer *answers = realloc(verify->answers, size * sizeof *answers);
-        if (!answers)
-            return false;
-        verify->answers = answers;
-        verify->answer_size = size;
-    }
+    if (!TC_RESERVE(verify->answers, verify->answer_size, verify->answer_count + 1))
+        return false;
     verify->answers[verify->answer_count++] = (struct answer){token, result};
     if (verify->answer_count > 1)
         return true; /* the first result has woken the loop */

@@ -1,9 +1,9 @@
 /* Write-ahead logging: a step's messages are sent once its records are synced. Outputs that wait for a sync are copied,
  * since a replica's outputs are valid only until its next step. */
 #include "internal.h"
+#include "proxy/base/array.h"
 #include "proxy/base/random.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define DRAW_SYNC  UINT64_C(0x73796e63)
@@ -25,15 +25,9 @@ static void store_record(struct tc_sim *sim, struct tc_sim_node *node, const str
 {
     if (record->kind == TC_OUT_SNAPSHOT)
         tc_sim_disk_wipe(sim, node);
-    if (node->disk_count == node->disk_size) {
-        const size_t size = node->disk_size ? 2 * node->disk_size : 64;
-        struct tc_sim_blob **disk = realloc(node->disk, size * sizeof *disk);
-        if (!disk) {
-            tc_sim_fail(sim, TC_EMEMORY, "no memory for a simulated disk");
-            return;
-        }
-        node->disk = disk;
-        node->disk_size = size;
+    if (!TC_RESERVE(node->disk, node->disk_size, node->disk_count + 1)) {
+        tc_sim_fail(sim, TC_EMEMORY, "no memory for a simulated disk");
+        return;
     }
     struct tc_sim_blob *blob = tc_sim_blob_new(sim, record->bytes);
     if (blob)

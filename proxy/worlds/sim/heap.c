@@ -1,4 +1,5 @@
 #include "internal.h"
+#include "proxy/base/array.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -94,16 +95,8 @@ void tc_sim_memory_free(struct tc_sim_memory *memory)
 
 bool tc_sim_append(uint8_t **data, size_t *len, size_t *size, struct tc_slice bytes)
 {
-    if (bytes.len > *size - *len) {
-        size_t larger = *size ? *size : 512;
-        while (larger - *len < bytes.len)
-            larger *= 2;
-        uint8_t *grown = realloc(*data, larger);
-        if (!grown)
-            return false;
-        *data = grown;
-        *size = larger;
-    }
+    if (!TC_RESERVE(*data, *size, *len + bytes.len))
+        return false;
     if (bytes.len > 0)
         memcpy(*data + *len, bytes.data, bytes.len);
     *len += bytes.len;
@@ -130,16 +123,10 @@ void tc_sim_event_drop(struct tc_sim *sim, struct tc_sim_event *event)
 void tc_sim_push(struct tc_sim *sim, struct tc_sim_event event)
 {
     struct tc_sim_memory *memory = sim->memory;
-    if (sim->heap_count == memory->heap_size) {
-        size_t size = memory->heap_size ? 2 * memory->heap_size : 256;
-        struct tc_sim_event *grown = realloc(memory->heap, size * sizeof *grown);
-        if (!grown) {
-            tc_sim_event_drop(sim, &event);
-            tc_sim_fail(sim, TC_EMEMORY, "no memory for %zu simulated events", size);
-            return;
-        }
-        memory->heap = grown;
-        memory->heap_size = size;
+    if (!TC_RESERVE(memory->heap, memory->heap_size, sim->heap_count + 1)) {
+        tc_sim_event_drop(sim, &event);
+        tc_sim_fail(sim, TC_EMEMORY, "no memory for %zu simulated events", (size_t)sim->heap_count + 1);
+        return;
     }
     struct tc_sim_event *heap = memory->heap;
     event.order = sim->next_order++;

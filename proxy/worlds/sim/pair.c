@@ -1,6 +1,7 @@
 /* Pairs of connections, numbered as in the engine: the near end belongs to the dialler, the far end to its target. A
  * number is reused once both nodes and the engine have closed the pair; events of an earlier use are ignored. */
 #include "internal.h"
+#include "proxy/base/array.h"
 #include "proxy/base/random.h"
 
 #include <stdlib.h>
@@ -48,14 +49,8 @@ static int64_t take_pair(struct tc_sim *sim)
     } else {
         if (sim->pair_count == TC_PAIRS_MAX)
             return -1;
-        if (sim->pair_count == sim->pair_size) {
-            const uint32_t size = sim->pair_size ? 2 * sim->pair_size : 64;
-            struct tc_sim_pair *pairs = realloc(sim->pairs, size * sizeof *pairs);
-            if (!pairs)
-                return -1;
-            sim->pairs = pairs;
-            sim->pair_size = size;
-        }
+        if (!TC_RESERVE(sim->pairs, sim->pair_size, sim->pair_count + 1))
+            return -1;
         number = sim->pair_count++;
         memset(&sim->pairs[number], 0, sizeof sim->pairs[number]);
     }

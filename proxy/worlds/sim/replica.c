@@ -1,5 +1,6 @@
 /* Replicas as processes: boot, steps, pause and exit. The disk survives an exit. */
 #include "internal.h"
+#include "proxy/base/array.h"
 #include "proxy/base/names.h"
 
 #include <stdio.h>
@@ -219,15 +220,9 @@ bool tc_sim_defer(struct tc_sim *sim, uint16_t number, const struct tc_sim_event
     struct tc_sim_node *node = &sim->nodes[number];
     if (!node->paused)
         return false;
-    if (node->deferred_count == node->deferred_size) {
-        const size_t size = node->deferred_size ? 2 * node->deferred_size : 64;
-        struct tc_sim_event *deferred = realloc(node->deferred, size * sizeof *deferred);
-        if (!deferred) {
-            tc_sim_fail(sim, TC_EMEMORY, "no memory for the events of a paused node");
-            return false;
-        }
-        node->deferred = deferred;
-        node->deferred_size = size;
+    if (!TC_RESERVE(node->deferred, node->deferred_size, node->deferred_count + 1)) {
+        tc_sim_fail(sim, TC_EMEMORY, "no memory for the events of a paused node");
+        return false;
     }
     node->deferred[node->deferred_count++] = *event;
     return true;

@@ -1,10 +1,10 @@
 /* Waiting for descriptors. The scheduler polls copies of them, and the call enters the kernel only when it will not
  * block. */
 #include "internal.h"
+#include "proxy/base/array.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/syscall.h>
@@ -54,12 +54,7 @@ int tc_warp_borrow(const struct tc_warp_process *p, int fd)
 
 void tc_warp_add_watch(struct tc_warp_thread *t, int copy, short events)
 {
-    if (t->watch_count == t->watch_size) {
-        t->watch_size = 2 * t->watch_size + 4;
-        /* NOLINTNEXTLINE(bugprone-suspicious-realloc-usage): a failure ends the process */
-        t->watches = realloc(t->watches, t->watch_size * sizeof *t->watches);
-    }
-    if (!t->watches || ++watch_total > WATCHES_MAX)
+    if (!TC_RESERVE(t->watches, t->watch_size, t->watch_count + 1) || ++watch_total > WATCHES_MAX)
         tc_warp_fail(TC_ELIMIT, "%s: in virtual time threads can wait for %d descriptors", t->process->name,
                      WATCHES_MAX);
     t->watches[t->watch_count++] = (struct pollfd){copy < 0 ? CLOSED_FD : copy, events, 0};
