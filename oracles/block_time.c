@@ -14,6 +14,7 @@
 
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/pace.h"
+#include "proxy/base/words.h"
 #include "proxy/protocol/powers.h"
 
 #define TOLERANCE_NS UINT64_C(10000000000) /* unless the cluster file has time_tolerance */
@@ -105,7 +106,7 @@ static void report_breach(struct tc_oracle *o, uint16_t node, const struct stamp
     const bool is_expected = breach != WENT_BACK && o->is_displaced;
     const struct tc_nodeset wrong = find_wrong(o, find_earliest_ns(o, stamp->sequence));
     struct tc_finding f;
-    const bool is_wanted = o->env->tell_standstill || tc_is_listed(o->env->require, tc_oracle_block_time.name);
+    const bool is_wanted = o->env->tell_standstill || tc_list_has(o->env->require, tc_oracle_block_time.name);
     if (o->has_reported[breach][is_expected] || (is_expected && !is_wanted))
         return;
     o->has_reported[breach][is_expected] = true;

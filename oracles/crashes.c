@@ -27,6 +27,7 @@
 #include "oracles/facts/oracles.h"
 #include "proxy/base/notes.h"
 #include "proxy/base/random.h"
+#include "proxy/base/words.h"
 #include "refusal.h"
 
 #define NO_EXCUSE  TC_EXCUSE_KINDS
@@ -150,12 +151,10 @@ static void report_crash(struct tc_oracle *o, const struct tc_observation *obser
 
 static bool is_sanitizer(const char *text)
 {
-    static const char *const signs[] = {"AddressSanitizer", "LeakSanitizer", "ThreadSanitizer", "MemorySanitizer",
-                                        "runtime error:",   "Assertion `",   "stack smashing",  "double free"};
-    for (size_t i = 0; text && i < sizeof signs / sizeof *signs; i++)
-        if (strstr(text, signs[i]))
-            return true;
-    return false;
+    static const char *const signs[] = {"AddressSanitizer", "LeakSanitizer",  "ThreadSanitizer",
+                                        "MemorySanitizer",  "runtime error:", "Assertion `",
+                                        "stack smashing",   "double free",    NULL};
+    return text && tc_has_any(text, signs);
 }
 
 /* The reason for its exit that a node logs, if that is no bug of the node; else NO_EXCUSE. */

@@ -21,6 +21,7 @@
 #include <stdio.h>
 
 #include "oracles/facts/work.h"
+#include "proxy/base/words.h"
 
 #define ROWS_MAX     131072              /* transactions that are remembered */
 #define PASSED_MIN   8                   /* blocks with room that pass over a stuck transaction; also at least n */
@@ -402,7 +403,7 @@ static void inclusion_tick(struct tc_oracle *o, uint64_t now_ns)
 
 static bool is_claimed(const struct tc_oracle *o)
 {
-    return o->env->claims_liveness || tc_is_listed(o->env->require, tc_oracle_inclusion.name);
+    return o->env->claims_liveness || tc_list_has(o->env->require, tc_oracle_inclusion.name);
 }
 
 static bool inclusion_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns)

@@ -3,7 +3,7 @@
  * on it is a crash. A replica that is to join must not refuse an empty disk, but the fault may be its command's. */
 #include "refusal.h"
 
-#include <string.h>
+#include "proxy/base/words.h"
 
 #define NOT_EXECUTED 126 /* a shell exits with this or 127 if it cannot start its command */
 
@@ -40,11 +40,9 @@ static bool is_raised_by_runtime(const char *words)
                                         "KeyError",
                                         "TypeError",
                                         "MemoryError",
-                                        "Sanitizer"};
-    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
-        if (strstr(words, signs[i]))
-            return true;
-    return false;
+                                        "Sanitizer",
+                                        NULL};
+    return tc_has_any(words, signs);
 }
 
 enum tc_excuse_kind tc_refusal_find_excuse(const struct tc_refusal *refusal, const struct tc_observation *failure,

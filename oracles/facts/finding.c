@@ -111,11 +111,3 @@ void tc_oracle_not_judged(struct tc_oracle_result *result, const char *reason)
     result->status = TC_NOT_JUDGED;
     snprintf(result->reason, sizeof result->reason, "%s", reason);
 }
-
-bool tc_is_listed(const char *list, const char *name)
-{
-    for (const char *at = list; at && *(at += strspn(at, ", ")); at += strcspn(at, ","))
-        if (strcspn(at, ",") == strlen(name) && strncmp(at, name, strlen(name)) == 0)
-            return true;
-    return false;
-}

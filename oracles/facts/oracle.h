@@ -140,9 +140,6 @@ struct tc_oracle_env {
     void *judge;
 };
 
-/* True if the name is in a list with commas, such as `require`. The list may be NULL. */
-bool tc_is_listed(const char *list, const char *name);
-
 /* A value that an oracle has measured, for the metrics. */
 struct tc_measure {
     const char *name; /* of tc_own_oracles.measures */

@@ -30,6 +30,7 @@
 #include "oracles/facts/derived.h"
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/unread.h"
+#include "proxy/base/words.h"
 #include "proxy/protocol/roles.h"
 
 /* ---- names that the user gives ---- */
@@ -98,7 +99,7 @@ static struct tc_text add_outcome(struct tc_judge *judge, const char *name, enum
     claim->oracle = oracle;
     claim->cause = NULL;
     const bool can_waive = strcmp(name, TC_ROLES_CLAIM) != 0 && strcmp(name, "restoration") != 0;
-    claim->is_waived = outcome == TC_OPEN && can_waive && tc_is_listed(judge->config.waive, name);
+    claim->is_waived = outcome == TC_OPEN && can_waive && tc_list_has(judge->config.waive, name);
     return tc_text_begin(claim->text, sizeof claim->text);
 }
 
@@ -174,7 +175,7 @@ static bool has_caught(const struct tc_judge *judge)
 static bool wants_evidence(const struct tc_judge *judge)
 {
     return (judge->config.expect_evidence > 0 && !tc_lies_prove_nothing(&judge->lies)) ||
-           tc_is_listed(judge->config.require, "evidence");
+           tc_list_has(judge->config.require, "evidence");
 }
 
 /* True if the attack has yet to do something that a claim needs. */
@@ -183,13 +184,13 @@ static bool is_attack_unfinished(const struct tc_judge *judge)
     const char *waive = judge->config.waive;
     char text[1];
     struct tc_text discarded = tc_text_begin(text, sizeof text);
-    if (tc_lies_describe(&judge->lies, &discarded) == TC_LIES_OPEN && !tc_is_listed(waive, "premise"))
+    if (tc_lies_describe(&judge->lies, &discarded) == TC_LIES_OPEN && !tc_list_has(waive, "premise"))
         return true;
     for (size_t i = 0; i < judge->check_count; i++)
-        if (judge->checks[i].outcome == TC_OPEN && !tc_is_listed(waive, judge->checks[i].name))
+        if (judge->checks[i].outcome == TC_OPEN && !tc_list_has(waive, judge->checks[i].name))
             return true;
-    return (judge->faults.effective == 0 && judge->check_count == 0 && !tc_is_listed(waive, "premise")) ||
-           (wants_evidence(judge) && !has_caught(judge) && !tc_is_listed(waive, "evidence"));
+    return (judge->faults.effective == 0 && judge->check_count == 0 && !tc_list_has(waive, "premise")) ||
+           (wants_evidence(judge) && !has_caught(judge) && !tc_list_has(waive, "evidence"));
 }
 
 bool tc_judge_needs_time(const struct tc_judge *judge, enum tc_run_phase phase, uint64_t now_ns, uint64_t added_ns)
@@ -203,7 +204,7 @@ bool tc_judge_needs_time(const struct tc_judge *judge, enum tc_run_phase phase, 
         const struct subscriber *subscriber = &judge->subscribers[i];
         const struct tc_oracle_class *oracle = subscriber->judgement.oracle;
         if (oracle->needs_time && !tc_judge_is_blameless(judge, subscriber) && !tc_judge_replaced(judge, subscriber) &&
-            !tc_is_listed(judge->config.waive, oracle->name) &&
+            !tc_list_has(judge->config.waive, oracle->name) &&
             (subscriber->oracle ? oracle->needs_time(subscriber->oracle, phase, now_ns, now_ns - added_ns)
                                 : tc_judge_groups_need_time(judge, subscriber, phase, now_ns, now_ns - added_ns)))
             return true;
@@ -306,8 +307,8 @@ static void add_premise_and_checks(struct tc_judge *judge)
         add_text(judge, "premise", TC_SHOWN, of_lies);
     for (size_t i = 0; i < judge->check_count; i++) {
         const struct tc_claim *check = &judge->checks[i];
-        const bool is_aside = check->outcome == TC_BROKEN && (tc_is_listed(judge->config.waive, check->name) ||
-                                                              tc_is_listed(judge->config.waive, tc_oracle_checks.name));
+        const bool is_aside = check->outcome == TC_BROKEN && (tc_list_has(judge->config.waive, check->name) ||
+                                                              tc_list_has(judge->config.waive, tc_oracle_checks.name));
         add_unread_premise(judge, check);
         if (!is_aside)
             add_text(judge, check->name, check->outcome, check->text[0] ? check->text : unexplained[check->outcome]);
@@ -430,7 +431,7 @@ static bool is_claimed_of(const struct tc_judge *judge, const struct tc_judgemen
         return false;
     const bool is_unseen =
         oracle == &tc_oracle_client_progress && judgement->status == TC_NOT_JUDGED && !judgement->result.untested[0];
-    return tc_is_listed(judge->config.require, name) || (judge->config.claims_liveness && !is_unseen);
+    return tc_list_has(judge->config.require, name) || (judge->config.claims_liveness && !is_unseen);
 }
 
 static void add_evidence(struct tc_judge *judge)
@@ -467,7 +468,7 @@ static void add_required(struct tc_judge *judge)
         const size_t count = judge->claim_count;
         if (subscriber)
             add_required_oracle(judge, name, subscriber);
-        else if (!tc_is_listed(judge->config.waive, name) &&
+        else if (!tc_list_has(judge->config.waive, name) &&
                  find_claim(judge->claims, &judge->claim_count, TC_CLAIMS_MAX, name) && judge->claim_count > count)
             add_text(judge, name, TC_OPEN, "it is required, but this run has not tested anything of this name");
     }

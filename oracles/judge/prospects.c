@@ -1,15 +1,16 @@
 #include "prospects.h"
 
 #include "internal.h"
+#include "proxy/base/words.h"
 
 #include <string.h>
 
 bool tc_judge_needs_claim(const struct tc_judge *judge, const char *name)
 {
     const struct tc_judge_config *config = &judge->config;
-    if (tc_is_listed(config->waive, name))
+    if (tc_list_has(config->waive, name))
         return false;
-    if (tc_is_listed(config->require, name) || strcmp(name, "run") == 0 || strcmp(name, "safety") == 0)
+    if (tc_list_has(config->require, name) || strcmp(name, "run") == 0 || strcmp(name, "safety") == 0)
         return true;
     if (strcmp(name, "evidence") == 0)
         return config->expect_evidence > 0;

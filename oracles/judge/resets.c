@@ -4,9 +4,10 @@
 #include <string.h>
 
 #include "oracles/facts/oracles.h"
+#include "proxy/base/words.h"
 
 /* The causes that say only that the cluster or a replica has halted. */
-static const char *const halts[] = {"late-decision", "not-deciding", "not-voting"};
+static const char halts[] = "late-decision,not-deciding,not-voting";
 
 void tc_resets_observe(struct tc_resets *resets, const struct tc_observation *link)
 {
@@ -24,10 +25,7 @@ void tc_resets_observe(struct tc_resets *resets, const struct tc_observation *li
 
 static bool is_halt(const struct tc_finding *finding)
 {
-    for (size_t i = 0; i < sizeof halts / sizeof *halts; i++)
-        if (finding->property == TC_LIVENESS && strcmp(finding->cause, halts[i]) == 0)
-            return true;
-    return false;
+    return finding->property == TC_LIVENESS && tc_list_has(halts, finding->cause);
 }
 
 /* The correct replicas that have lost so many correct peers that they reach no quorum. */

@@ -14,6 +14,7 @@
 #include "internal.h"
 #include "proxy/base/characters.h"
 #include "proxy/base/names.h"
+#include "proxy/base/words.h"
 
 /* A parsed condition. */
 struct condition {
@@ -403,10 +404,8 @@ static double find_listed(const struct tc_metrics *m, const struct selector *s, 
 
 static bool is_own_measure(const struct tc_protocol *protocol, const char *name)
 {
-    for (size_t i = 0; protocol->own_oracles && i < protocol->own_oracles->measure_count; i++)
-        if (strcmp(protocol->own_oracles->measures[i], name) == 0)
-            return true;
-    return false;
+    return protocol->own_oracles &&
+           TC_FIND_WORD(protocol->own_oracles->measures, protocol->own_oracles->measure_count, name) >= 0;
 }
 
 static int measure_own(const struct tc_metrics *m, const struct selector *s, const struct condition *c, double *value,

@@ -1,6 +1,7 @@
 /* Records what each replica is offered. */
 #include "parts.h"
 
+#include "proxy/base/words.h"
 #include "proxy/protocol/auditor.h"
 
 #include <string.h>
@@ -23,10 +24,7 @@ void tc_rules_note_link(struct tc_justifier *j, const struct tc_message *m)
 
 bool tc_rules_is_ignored(const struct tc_rules *rules, const char *name)
 {
-    for (uint32_t i = 0; i < rules->ignored_count; i++)
-        if (strcmp(rules->ignored[i], name) == 0)
-            return true;
-    return false;
+    return TC_FIND_WORD(rules->ignored, rules->ignored_count, name) >= 0;
 }
 
 /* A message without a row may hold votes. So may one that an attack has garbled, for a replica that reads it more

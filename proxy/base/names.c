@@ -1,5 +1,7 @@
 #include "names.h"
 
+#include "words.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -22,14 +24,6 @@ static const char *const origins[] = {"executed", "replayed", "transferred", "te
 static const char *find_name(const char *const *words, size_t count, size_t index)
 {
     return index < count && words[index] ? words[index] : "?";
-}
-
-static int parse_name(const char *const *words, size_t count, const char *word)
-{
-    for (size_t i = 0; i < count; i++)
-        if (strcmp(words[i], word) == 0)
-            return (int)i;
-    return -1;
 }
 
 const char *tc_kind_name(enum tc_kind kind)
@@ -60,7 +54,7 @@ int tc_how_parse(enum tc_verb verb, const char *word)
         [TC_HOW_SNAPSHOT] = TC_JOIN,    [TC_HOW_QUERIES] = TC_BURST,    [TC_HOW_EXACT] = TC_OUTAGE,
         [TC_HOW_OFF] = TC_WATCH_WRITES,
     };
-    const int how = parse_name(hows, TC_HOW_COUNT, word);
+    const int how = TC_FIND_WORD(hows, TC_HOW_COUNT, word);
     return how <= TC_HOW_ANY || owners[how] == verb ? how : -1;
 }
 
@@ -94,12 +88,12 @@ const char *tc_execution_origin_name(enum tc_execution_origin origin)
 
 int tc_kind_parse(const char *word)
 {
-    return parse_name(kinds, TC_KIND_COUNT, word);
+    return TC_FIND_WORD(kinds, TC_KIND_COUNT, word);
 }
 
 int tc_phase_parse(const char *word)
 {
-    return parse_name(phases, TC_PHASE_OWN, word);
+    return TC_FIND_WORD(phases, TC_PHASE_OWN, word);
 }
 
 bool tc_is_replica_name(const char *name)

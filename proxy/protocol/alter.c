@@ -1,6 +1,7 @@
 #include "alter.h"
 
 #include "fields_alloc.h"
+#include "proxy/base/words.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -57,22 +58,12 @@ static bool has_unknown_fields(struct tc_fields fields)
     return has_unknown;
 }
 
-/* The last word of a dotted name, in lower case and without underscores. */
-static const char *fold_name(const char *name, char folded[static TC_NAME_MAX])
-{
-    size_t len = 0;
-    for (name = strrchr(name, '.') ? strrchr(name, '.') + 1 : name; *name && len + 1 < TC_NAME_MAX; name++)
-        if (*name != '_')
-            folded[len++] = (char)(*name | 0x20);
-    folded[len] = '\0';
-    return folded;
-}
-
 /* Lower is better: a type that is called like the field (raw_view_data, ViewData), then one with few fields. */
 static size_t rank_type(const ProtobufCMessageDescriptor *type, const char *field)
 {
     char a[TC_NAME_MAX], b[TC_NAME_MAX];
-    const bool is_alike = strstr(fold_name(field, a), fold_name(type->name, b)) || strstr(b, a);
+    const bool is_alike =
+        strstr(tc_fold_name(field, a, sizeof a), tc_fold_name(type->name, b, sizeof b)) || strstr(b, a);
     return type->n_fields + (is_alike ? 0 : (size_t)1 << 20);
 }
 

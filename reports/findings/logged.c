@@ -2,6 +2,7 @@
 #include "logged.h"
 
 #include "oracles/facts/text.h"
+#include "proxy/base/words.h"
 
 #include <string.h>
 
@@ -41,11 +42,8 @@ static bool is_of_suspect(const json_t *warning, const json_t *finding)
 /* Nearly every attack causes timeouts and broken connections, whether it meets a bug or not. */
 static bool is_about_network(const json_t *warning)
 {
-    static const char *const signs[] = {"imeout", "imed out", "onnect", "dial", "roken pipe", "unreachable"};
-    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
-        if (strstr(tc_json_string(warning, "key"), signs[i]))
-            return true;
-    return false;
+    static const char *const signs[] = {"imeout", "imed out", "onnect", "dial", "roken pipe", "unreachable", NULL};
+    return tc_has_any(tc_json_string(warning, "key"), signs);
 }
 
 enum { RANK_SUSPECT = 1, RANK_ERROR = 2, RANK_PROTOCOL = 4, RANK_MAX = 7 };

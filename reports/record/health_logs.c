@@ -11,6 +11,7 @@
 
 #include "oracles/facts/log_line.h"
 #include "proxy/base/random.h"
+#include "proxy/base/words.h"
 
 #define READ_MAX      (UINT64_C(64) << 20) /* bytes of a log that are read, from its end */
 #define LINE_SIZE     2048
@@ -44,14 +45,9 @@ static void clean_line(char line[static LINE_SIZE])
 
 static bool is_error(const char *line)
 {
-    static const char *const marks[] = {"ERR",    "FATAL",      "FTL ",       "CRIT",  "Error", "error:",
-                                        "=error", "\"error\",", "\"error\"}", "fatal", "panic", "Exception"};
-    if (strncmp(line, "E[", 2) == 0 || strstr(line, " E["))
-        return true;
-    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
-        if (strstr(line, marks[i]))
-            return true;
-    return false;
+    static const char *const marks[] = {"ERR",        "FATAL",      "FTL ",  "CRIT",  "Error",     "error:", "=error",
+                                        "\"error\",", "\"error\"}", "fatal", "panic", "Exception", NULL};
+    return tc_has_prefix(line, "E[") || strstr(line, " E[") || tc_has_any(line, marks);
 }
 
 /* A hash of the first letters, without the words that have digits, such as times and addresses. */

@@ -4,6 +4,7 @@
 #include "audit.h"
 #include "frame.h"
 #include "proxy/base/random.h"
+#include "proxy/base/words.h"
 #include "proxy/protocol/crypto.h"
 #include "sites.h"
 #include "steps.h"
@@ -126,10 +127,7 @@ static bool is_in_library(const struct tc_script_config *config)
 
 bool tc_script_has_tag(const struct tc_script_info *info, const char *tag)
 {
-    for (uint32_t i = 0; i < info->tag_count; i++)
-        if (strcmp(info->tags[i], tag) == 0)
-            return true;
-    return false;
+    return TC_FIND_WORD(info->tags, info->tag_count, tag) >= 0;
 }
 
 static int load_script(const struct tc_script_config *config, struct tc_script *script, struct tc_error *err)

@@ -89,10 +89,7 @@ int tc_overrides_add(const char *text, struct tc_error *err)
 
 bool tc_overrides_is_parameter(const char *name)
 {
-    for (size_t i = 0; i < overrides.parameter_count; i++)
-        if (strcmp(overrides.parameters[i], name) == 0)
-            return true;
-    return false;
+    return TC_FIND_WORD(overrides.parameters, overrides.parameter_count, name) >= 0;
 }
 
 const char *tc_overrides_take(const char *name, const char *otherwise)
@@ -411,11 +408,8 @@ static int refuse_unknown(const struct tc_scenario *s, const char *name, struct 
 /* Whether the key configures only replicas and clients that are turncoat's own. */
 static bool is_for_reference(const char *name)
 {
-    static const char *const keys[] = {"batch_max", "pipeline_max",        "view_timeout", "view_timeout_max",
-                                       "window",    "checkpoint_interval", "clients"};
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
-        if (strcmp(name, keys[i]) == 0)
-            return true;
+    if (tc_list_has("batch_max,pipeline_max,view_timeout,view_timeout_max,window,checkpoint_interval,clients", name))
+        return true;
     const bool is_of_chain = strcmp(name, "load.transactions") == 0 || strcmp(name, "load.queries") == 0 ||
                              tc_has_prefix(name, "load.burst") || tc_has_prefix(name, "load.bytes_");
     return tc_has_prefix(name, "load.") && strcmp(name, "load.start") != 0 && !is_of_chain;

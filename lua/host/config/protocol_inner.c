@@ -1,5 +1,6 @@
 /* Reads a row's inner signatures, the names of its value, and what its signatures tell: "of signature", "of NAME". */
 #include "protocol_read.h"
+#include "proxy/base/words.h"
 #include "proxy/wire/described/inner.h"
 #include "proxy/wire/described/names.h"
 
@@ -115,10 +116,7 @@ static void read_inner(struct tc_reader *r, struct tc_protocol_file *file, const
 
 int tc_protocol_find_inner(const struct tc_message_row *row, const char *name)
 {
-    for (int i = 0; i < row->inner_count; i++)
-        if (strcmp(row->inner_names[i], name) == 0)
-            return i;
-    return -1;
+    return TC_FIND_WORD(row->inner_names, row->inner_count, name);
 }
 
 static void read_inner_list(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_saying *says,

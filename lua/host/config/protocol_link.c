@@ -1,5 +1,6 @@
 #include "protocol_link.h"
 
+#include "proxy/base/words.h"
 #include "proxy/wire/described/named.h"
 #include "proxy/wire/link/layer.h"
 #include "proxy/wire/schema/compression.h"
@@ -20,18 +21,6 @@ static const struct preset {
 };
 
 /* ---- layers ---- */
-
-/* Whether a list with commas has the word. */
-static bool is_listed(const char *list, const char *word)
-{
-    for (const char *at = list; *at; at += strspn(at, ", ")) {
-        const size_t len = strcspn(at, ",");
-        if (len == strlen(word) && memcmp(at, word, len) == 0)
-            return true;
-        at += len;
-    }
-    return false;
-}
 
 static bool has_layer(const struct tc_link *link, const char *name)
 {
@@ -62,7 +51,7 @@ static void add_layer(struct tc_reader *r, struct tc_link *link, const char *nam
     const char *below = link->layer_count > 0 ? link->layers[link->layer_count - 1]->name : "tcp";
     if (!class)
         return;
-    if (class->below && !is_listed(class->below, below))
+    if (class->below && !tc_list_has(class->below, below))
         tc_read_fail(r, "link", "link: \"%s\" cannot follow %s; it runs on: %s", name, below, class->below);
     else if (class->key_kinds && tc_link_security(link))
         tc_read_fail(r, "link", "link: expected one layer of security, found a second one, \"%s\"", name);
@@ -77,7 +66,7 @@ static const char *add_layers(struct tc_reader *r, struct tc_link *link, const c
 {
     const char *rest = "tcp";
     for (size_t i = 0; names[i] && !r->code; i++) {
-        const bool is_http = is_listed("http, grpc, websocket", names[i]);
+        const bool is_http = tc_list_has("http, grpc, websocket", names[i]);
         link->compression = tc_compression_find(names[i]);
         if ((is_http || link->compression) && names[i + 1])
             tc_read_fail(r, "link", "link: expected \"%s\" as the last layer", names[i]);

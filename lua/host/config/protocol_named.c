@@ -1,6 +1,7 @@
 /* Protocols by name, and what attacks can do with them. */
 #include "protocol_read.h"
 #include "proxy/base/names.h"
+#include "proxy/base/words.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -25,10 +26,7 @@ int tc_protocol_named(const char *lua_dir, const char *name, const struct tc_pro
 
 static bool knows_fields(const struct tc_script_info *attack, const struct tc_protocol *protocol)
 {
-    for (uint32_t i = 0; i < attack->protocol_count; i++)
-        if (strcmp(attack->protocols[i], protocol->name) == 0)
-            return true;
-    return attack->protocol_count == 0;
+    return TC_FIND_WORD(attack->protocols, attack->protocol_count, protocol->name) >= 0 || attack->protocol_count == 0;
 }
 
 /* `has`: bit set of the protocol's kinds. An attack with second proposals uses optional votes wherever they exist. */

@@ -1,5 +1,6 @@
 #include "protocol_rules.h"
 #include "lua/host/api/rules.h"
+#include "proxy/base/words.h"
 #include "proxy/wire/described/parts.h"
 
 #include <assert.h>
@@ -166,10 +167,7 @@ static void read_rule(struct job *job, const char *key, struct tc_rule *rule)
 
 static bool is_entry(const struct job *job, const char *key)
 {
-    for (size_t i = 0; i < job->entry_count; i++)
-        if (strcmp(key, job->keys[i]) == 0)
-            return true;
-    return false;
+    return TC_FIND_WORD(job->keys, job->entry_count, key) >= 0;
 }
 
 /* A phase without a row is a mistake, unless its rule is turned off. */

@@ -1,4 +1,5 @@
 /* Reads regions { … }: latencies by where the nodes are. */
+#include "proxy/base/words.h"
 #include "scenario_read.h"
 
 #include <math.h>
@@ -58,10 +59,7 @@ static uint64_t known_latency_ns(const char *one, const char *other)
 
 static int find_region(const struct regions *regions, const char *name)
 {
-    for (uint32_t i = 0; i < regions->count; i++)
-        if (strcmp(regions->names[i], name) == 0)
-            return (int)i;
-    return -1;
+    return TC_FIND_WORD(regions->names, regions->count, name);
 }
 
 /* The region named by the string on top; -1 after an error. New names are added if `may_add`. */

@@ -1,6 +1,7 @@
 /* Reads suites. */
 #include "suite.h"
 
+#include "proxy/base/words.h"
 #include "scenario_read.h"
 
 #include <errno.h>
@@ -360,10 +361,7 @@ static void read_entry(struct tc_reader *r, struct tc_suite *s)
 static void note_replaced(struct tc_suite *s, const struct tc_suite_entry *common, const struct tc_suite_entry *e)
 {
     for (uint32_t i = 0; i < common->attack_count; i++) {
-        uint32_t at = 0;
-        while (at < e->attack_count && strcmp(e->attacks[at], common->attacks[i]) != 0)
-            at++;
-        if (at == e->attack_count)
+        if (TC_FIND_WORD(e->attacks, e->attack_count, common->attacks[i]) < 0)
             tc_suite_note(s, "%s:%u: %s has its own attacks, and does not run the suite's %s", s->path, e->line,
                           e->scenario, common->attacks[i]);
     }
@@ -418,10 +416,7 @@ static void read_untested(struct tc_reader *r, struct tc_suite *s)
 
 bool tc_suite_has_untested(const struct tc_suite *suite, const char *name)
 {
-    for (uint32_t i = 0; i < suite->omission_count; i++)
-        if (strcmp(suite->omissions[i], name) == 0)
-            return true;
-    return false;
+    return TC_FIND_WORD(suite->omissions, suite->omission_count, name) >= 0;
 }
 
 /* Arguments: the table, the job. */

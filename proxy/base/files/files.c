@@ -1,5 +1,7 @@
 #include "files.h"
 
+#include "proxy/base/words.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -185,14 +187,6 @@ struct walk {
     char foreign[256];       /* WALK_CHECK: the first file of the user's; "": none */
 };
 
-static bool has_prefix(const char *const *prefixes, const char *relative)
-{
-    for (; prefixes && *prefixes; prefixes++)
-        if (strncmp(relative, *prefixes, strlen(*prefixes)) == 0)
-            return true;
-    return false;
-}
-
 static bool is_listed_with_size(const char *listing, const char *name, off_t size)
 {
     char end[LINE_BYTES];
@@ -223,7 +217,7 @@ static void visit_file(struct walk *w, const char *path, const struct stat *st)
     const char *name = path + w->top_len + 1;
     (void)snprintf(line, sizeof line, "\n%lld %lld.%09ld %s\n", (long long)st->st_size, (long long)st->st_mtim.tv_sec,
                    st->st_mtim.tv_nsec, name);
-    if (w->only && !has_prefix(w->only, name))
+    if (w->only && !tc_has_any_prefix(name, w->only))
         return;
     bool is_own = !w->listing || strstr(w->listing, line);
     if (w->task == WALK_REOPEN)
@@ -246,7 +240,7 @@ static void walk_tree(const char *path, struct walk *w) /* NOLINT(misc-no-recurs
     for (FTSENT *entry; tree && !w->foreign[0] && (entry = fts_read(tree));) {
         const char *at = entry->fts_path;
         const bool is_below = entry->fts_level > 0, is_entering = entry->fts_info == FTS_D;
-        if (entry->fts_info == FTS_NS || (is_below && has_prefix(w->kept, at + strlen(path) + 1)))
+        if (entry->fts_info == FTS_NS || (is_below && tc_has_any_prefix(at + strlen(path) + 1, w->kept)))
             continue;
         const bool is_mount =
             is_entering && is_below && entry->fts_statp->st_dev != entry->fts_parent->fts_statp->st_dev;

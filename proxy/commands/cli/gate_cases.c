@@ -5,6 +5,7 @@
 #include "lua/host/config/overrides.h"
 #include "lua/host/config/protocol_file.h"
 #include "proxy/base/random.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/images/images.h"
 #include "proxy/run/session/decisions.h"
 #include "proxy/runner/sources/probe/map_file.h"
@@ -29,10 +30,8 @@ static const char *get_map(const struct tc_suite_case *c)
 
 static bool has_reactions(const struct tc_suite_case *c)
 {
-    for (uint32_t i = 0; c->is_probe && i < c->entry->probe_count; i++)
-        if (strcmp(c->entry->probes[i], TC_SUITE_REACTIONS) == 0)
-            return true;
-    return get_map(c) != NULL;
+    return (c->is_probe && TC_FIND_WORD(c->entry->probes, c->entry->probe_count, TC_SUITE_REACTIONS) >= 0) ||
+           get_map(c) != NULL;
 }
 
 /* A map's file comes before the program of --against, since a commit accepts a changed reaction by updating it. */

@@ -4,6 +4,7 @@
 
 #include "lua/host/config/compose_output.h"
 #include "proxy/base/virtual.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/start/names.h"
 #include "proxy/nodes/start/powers.h"
 #include "proxy/protocol/registry/registry.h"
@@ -33,10 +34,7 @@ static struct tc_run_request run;
 
 static bool has_set(const struct tc_arguments *a, const char *set)
 {
-    for (size_t i = 0; i < a->set_count; i++)
-        if (strcmp(a->sets[i], set) == 0)
-            return true;
-    return false;
+    return TC_FIND_WORD(a->sets, a->set_count, set) >= 0;
 }
 
 int tc_command_add_setup(struct tc_arguments *a, struct tc_error *err)

@@ -1,6 +1,8 @@
 /* A command of `beside` has no name, and may hold secrets. So it is called after its program or script. */
 #include "sides.h"
 
+#include "proxy/base/words.h"
+
 #include <ctype.h>
 #include <stdio.h>
 
@@ -23,12 +25,7 @@ static bool is_preamble(const char *word, const char *name)
 /* A command of the shell that only prepares for the next one. */
 static bool is_preparation(const char *word)
 {
-    static const char *const commands[] = {"cd",  "sleep", "mkdir", "rm",   "cp",   "export",
-                                           "set", "while", "until", "done", "test", "ulimit"};
-    for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
-        if (strcmp(word, commands[i]) == 0)
-            return true;
-    return false;
+    return tc_list_has("cd,sleep,mkdir,rm,cp,export,set,while,until,done,test,ulimit", word);
 }
 
 static void name_command(const struct tc_beside_spec *beside, char name[static TC_NAME_MAX])

@@ -1,5 +1,7 @@
 #include "names.h"
 
+#include "proxy/base/words.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -86,9 +88,8 @@ int tc_lab_names_move(struct tc_lab_names *names, const char *text, struct tc_en
 int tc_lab_names_alias(struct tc_lab_names *names, const char *name, const struct tc_endpoint *address,
                        struct tc_error *err)
 {
-    for (size_t i = 0; i < names->count; i++)
-        if (strcmp(names->hosts[i], name) == 0)
-            return 0;
+    if (TC_FIND_WORD(names->hosts, names->count, name) >= 0)
+        return 0;
     if (names->alias_count == TC_LAB_ALIASES_MAX)
         return tc_error_set(err, TC_ELIMIT, "names: expected at most %d in a cluster", TC_LAB_ALIASES_MAX);
     names->aliases[names->alias_count++] = (struct tc_lab_alias){name, address};

@@ -35,15 +35,7 @@
 #define STEADY       "decision: "
 
 /* The arguments that say what a walk tries. A point takes their place. */
-static const char *const replaced[] = {POINT, "cells="};
-
-static bool is_replaced(const char *argument)
-{
-    for (size_t i = 0; i < sizeof replaced / sizeof *replaced; i++)
-        if (tc_has_prefix(argument, replaced[i]))
-            return true;
-    return false;
-}
+static const char *const replaced[] = {POINT, "cells=", NULL};
 
 struct narrowing {
     const struct tc_run_request *request;
@@ -89,7 +81,7 @@ static bool try_point(struct narrowing *n, const char *point, const json_t *caus
     uint32_t count = 0;
     scenario = *request.scenario;
     for (uint32_t i = 0; i < scenario.arg_count; i++)
-        if (!is_replaced(scenario.args[i]))
+        if (!tc_has_any_prefix(scenario.args[i], replaced))
             memmove(scenario.args[count++], scenario.args[i], sizeof scenario.args[i]);
     if (count < TC_SCRIPT_ARGS_MAX)
         snprintf(scenario.args[count++], sizeof scenario.args[0], POINT "%s", point);
@@ -137,7 +129,7 @@ static json_t *aim_command(const json_t *result, const char *point)
     if (!whole || !tc_shell_split(whole, &words))
         return NULL;
     for (size_t i = 0; i < words.count; i++) {
-        if (strcmp(tc_shell_word(&words, i), "--arg") == 0 && is_replaced(tc_shell_word(&words, i + 1)))
+        if (strcmp(tc_shell_word(&words, i), "--arg") == 0 && tc_has_any_prefix(tc_shell_word(&words, i + 1), replaced))
             i++;
         else
             tc_shell_add(line, sizeof line, tc_shell_word(&words, i));

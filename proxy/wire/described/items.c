@@ -4,6 +4,7 @@
  * misspelt, or because writers leave out 0 and "". It is taken for the latter once a message had it, and is unknown
  * until then. */
 #include "parts.h"
+#include "proxy/base/words.h"
 #include "proxy/wire/schema/layout.h"
 
 #include <inttypes.h>
@@ -185,7 +186,7 @@ static int read_term(const struct tc_item_source *from, const struct tc_term *te
 /* Whether the description reads a field of this name, or the name says that it holds a node or a time. */
 static bool is_explained(const struct tc_item_source *from, const char *name)
 {
-    static const char *const words[] = {"node", "from", "send", "replica", "sign", "peer", "client", "time"};
+    static const char *const words[] = {"node", "from", "send", "replica", "sign", "peer", "client", "time", NULL};
     const struct tc_saying *says = get_says(from);
     const struct tc_term *const terms[] = {&says->sequence,
                                            &says->value,
@@ -200,10 +201,7 @@ static bool is_explained(const struct tc_item_source *from, const char *name)
     for (size_t i = 0; i < sizeof terms / sizeof(const struct tc_term *); i++)
         if (strcmp(name, get_last_name(terms[i])) == 0)
             return true;
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (strstr(lower, words[i]))
-            return true;
-    return strcmp(lower, "id") == 0;
+    return tc_has_any(lower, words) || strcmp(lower, "id") == 0;
 }
 
 /* Numbers in a message that might be its view. */

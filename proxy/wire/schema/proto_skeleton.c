@@ -1,6 +1,7 @@
 /* The skeleton of a description. Implementations of a protocol name their messages after the same few papers, so names
  * tell mostly which message is a proposal and which of its fields is the view. */
 #include "proto_parts.h"
+#include "proxy/base/words.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -81,23 +82,11 @@ static const struct kind {
     {"fetch", "sync {", "}", 1 << VALUE},
 };
 
-/* The last part of a name, in lower case without '_'. */
-static const char *simplify(const char *name, char word[static WORD_MAX])
-{
-    const char *dot = strrchr(name, '.');
-    size_t len = 0;
-    for (const char *at = dot ? dot + 1 : name; *at && len < WORD_MAX - 1; at++)
-        if (*at != '_')
-            word[len++] = (char)(*at >= 'A' && *at <= 'Z' ? *at - 'A' + 'a' : *at);
-    word[len] = 0;
-    return word;
-}
-
 /* NULL: it is no statement. */
 static const struct kind *find_kind(const char *name)
 {
     char word[WORD_MAX];
-    simplify(name, word);
+    tc_fold_name(name, word, WORD_MAX);
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
         if (strstr(word, kinds[i].word))
             return kinds[i].start ? &kinds[i] : NULL;
@@ -122,7 +111,7 @@ static bool find_part(const ProtobufCMessageDescriptor *type, enum part part, un
     for (size_t k = 0; k < sizeof parts->words / sizeof *parts->words && parts[part].words[k]; k++)
         for (unsigned i = 0; i < type->n_fields; i++) {
             const ProtobufCFieldDescriptor *field = &type->fields[i];
-            if (can_be(field, part) && strcmp(simplify(field->name, word), parts[part].words[k]) == 0)
+            if (can_be(field, part) && strcmp(tc_fold_name(field->name, word, WORD_MAX), parts[part].words[k]) == 0)
                 return snprintf(path, size, "%s", field->name) < (int)size;
         }
     for (unsigned i = 0; i < type->n_fields && nested > 0; i++) {

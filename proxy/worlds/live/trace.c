@@ -37,20 +37,6 @@
 
 enum state { IDLE = 0, GO_MESSAGE, GO_STACK, RUST_MESSAGE, RUST_STACK, PYTHON, PYTHON_CODE, FRAMES };
 
-static bool begins_any(const char *text, const char *const *words)
-{
-    while (*words && !tc_has_prefix(text, *words))
-        words++;
-    return *words != NULL;
-}
-
-static bool has_any(const char *text, const char *const *words)
-{
-    while (*words && !strstr(text, *words))
-        words++;
-    return *words != NULL;
-}
-
 static void copy_text(char to[static TC_TRACE_TEXT_MAX], const char *text)
 {
     snprintf(to, TC_TRACE_TEXT_MAX, "%.*s", TC_TRACE_TEXT_MAX - 1, text);
@@ -156,7 +142,8 @@ static bool is_go_library(const char *function)
                                           "/flogging",       "/log.",    "/log15.",  NULL};
     static const char *const helpers[] = {".Panic", ".panic", ".Fatal", ".fatal", ".Assert", ".assert", NULL};
     const char *name = strrchr(function, '.');
-    return begins_any(function, standard) || has_any(function, loggers) || (name && begins_any(name, helpers));
+    return tc_has_any_prefix(function, standard) || tc_has_any(function, loggers) ||
+           (name && tc_has_any_prefix(name, helpers));
 }
 
 /* Frames above that of `panic` belong to the deferred functions that caught it. */
@@ -300,7 +287,7 @@ static void read_frame(struct tc_trace *t, const char *frame)
     if (t->state != FRAMES)
         return;
     t->age = 0;
-    if (!colon || begins_any(frame, packages) || has_any(frame, files))
+    if (!colon || tc_has_any_prefix(frame, packages) || tc_has_any(frame, files))
         return;
     size_t len = open && open < colon ? (size_t)(open - frame) : 0;
     len -= len > 0 && frame[len - 1] == ' ';
@@ -354,7 +341,7 @@ static void read_line(struct tc_trace *t, struct tc_slice line)
         read_python(t, text);
     } else if (word > text && tc_has_prefix(word, "at ")) {
         read_frame(t, word + strlen("at "));
-    } else if (has_any(text, errors) && !tc_has_prefix(word, "--")) { /* not the help of an option */
+    } else if (tc_has_any(text, errors) && !tc_has_prefix(word, "--")) { /* not the help of an option */
         copy_text(t->error, word);
         t->error_age = 1;
     }

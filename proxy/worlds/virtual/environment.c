@@ -2,6 +2,7 @@
 
 #include "internal.h"
 #include "proxy/base/order.h"
+#include "proxy/base/words.h"
 
 #include <fnmatch.h>
 #include <limits.h>
@@ -41,11 +42,9 @@ static bool is_shells(const char *variable)
                                            "XDG_SESSION_ID=",
                                            "GPG_TTY=",
                                            "NO_COLOR=",
-                                           "TURNCOAT_IMAGES="};
-    for (size_t i = 0; i < COUNT(prefixes); i++)
-        if (strncmp(variable, prefixes[i], strlen(prefixes[i])) == 0)
-            return true;
-    return false;
+                                           "TURNCOAT_IMAGES=",
+                                           NULL};
+    return tc_has_any_prefix(variable, prefixes);
 }
 
 /* "NAME=VALUE" of this process; NULL: it has no such variable. */

@@ -3,6 +3,7 @@
 #include "internal.h"
 #include "proc_files.h"
 #include "proxy/base/files/files.h"
+#include "proxy/base/words.h"
 
 #include <fcntl.h>
 #include <openssl/evp.h>
@@ -119,11 +120,8 @@ static bool is_older(struct timespec a, struct timespec b)
 
 static bool is_systems(const char *path)
 {
-    static const char *const folders[] = {"/proc/", "/sys/", "/dev/", "/etc/", "/lib", "/usr/lib", "/usr/share/"};
-    for (size_t i = 0; i < COUNT(folders); i++)
-        if (strncmp(path, folders[i], strlen(folders[i])) == 0)
-            return strncmp(path, "/dev/shm/", strlen("/dev/shm/")) != 0;
-    return false;
+    static const char *const folders[] = {"/proc/", "/sys/", "/dev/", "/etc/", "/lib", "/usr/lib", "/usr/share/", NULL};
+    return tc_has_any_prefix(path, folders) && !tc_has_prefix(path, "/dev/shm/");
 }
 
 /* False if the path was seen before, or too many were. */
