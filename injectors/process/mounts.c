@@ -3,6 +3,7 @@
 #include "overlay.h"
 #include "pass.h"
 #include "paths.h"
+#include "proxy/base/words.h"
 #include "rights.h"
 
 #include <assert.h>
@@ -108,13 +109,7 @@ static int clone_tree(const char *path, struct tc_error *err)
 
 bool tc_mounts_is_kernels(const char *path)
 {
-    static const char *const folders[] = {"/dev", "/proc", "/sys"};
-    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++) {
-        const size_t len = strlen(folders[i]);
-        if (strncmp(path, folders[i], len) == 0 && (path[len] == '/' || path[len] == '\0'))
-            return true;
-    }
-    return false;
+    return tc_find_below(path, "/dev") || tc_find_below(path, "/proc") || tc_find_below(path, "/sys");
 }
 
 /* As tc_path_make; a new directory becomes the owner's. */

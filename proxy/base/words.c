@@ -2,6 +2,8 @@
 
 #include "characters.h"
 
+#include <stdio.h>
+
 bool tc_list_has(const char *list, const char *word)
 {
     for (const char *at = list; at && *(at += strspn(at, ", ")); at += strcspn(at, ","))
@@ -33,4 +35,39 @@ const char *tc_fold_name(const char *name, char *out, size_t size)
             out[len++] = (char)(tc_is_capital(*at) ? *at - 'A' + 'a' : *at);
     out[len] = '\0';
     return out;
+}
+
+int tc_folder_len(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash ? (int)(slash - path) + 1 : 0;
+}
+
+const char *tc_find_below(const char *path, const char *directory)
+{
+    const size_t len = strlen(directory);
+    return strncmp(path, directory, len) == 0 && (path[len] == '/' || path[len] == '\0') ? path + len : NULL;
+}
+
+bool tc_resolve_path(const char *file, const char *path, char *out, size_t size)
+{
+    return (size_t)snprintf(out, size, "%.*s%s", path[0] == '/' ? 0 : tc_folder_len(file), file, path) < size;
+}
+
+bool tc_follow_path(char *at, size_t size, const char *path)
+{
+    if (*path == '/' || strcmp(at, "/") == 0)
+        at[0] = '\0';
+    for (size_t len; *(path += strspn(path, "/")); path += len) {
+        const size_t used = strlen(at);
+        char *last = strrchr(at, '/');
+        len = strcspn(path, "/");
+        if (used + 1 + len >= size)
+            return false;
+        if (len > 2 || strspn(path, ".") < len)
+            snprintf(at + used, size - used, "/%.*s", (int)len, path);
+        else if (len == 2 && last)
+            *last = '\0';
+    }
+    return true;
 }

@@ -1,4 +1,4 @@
-/* Tests of NUL-terminated texts. */
+/* NUL-terminated texts, lists of words, and paths. Nothing here asks the file system. */
 #ifndef TC_BASE_WORDS_H
 #define TC_BASE_WORDS_H
 
@@ -35,5 +35,19 @@ static inline bool tc_is_inside(const char *path, const char *directory)
 {
     return tc_has_prefix(path, directory) && path[strlen(directory)] == '/';
 }
+
+/* The length of the path up to and with its last slash, for "%.*s"; 0: it has none. */
+int tc_folder_len(const char *path);
+
+/* What follows the directory in the path, with its slash; "" for the directory itself. NULL: the path lies elsewhere.
+ */
+const char *tc_find_below(const char *path, const char *directory);
+
+/* Writes a path that `file` names, so that a relative one leads from that file's folder. False: it was cut. */
+bool tc_resolve_path(const char *file, const char *path, char *out, size_t size);
+
+/* Follows `path` from the absolute directory in `at`, without ".", ".." and needless slashes. The root is "". False: it
+ * does not fit. */
+bool tc_follow_path(char *at, size_t size, const char *path);
 
 #endif

@@ -6,6 +6,7 @@
 #include "lua/host/config/overrides.h"
 #include "outcome.h"
 #include "proxy/base/files/files.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/attach/adapter.h"
 #include "proxy/nodes/attach/keys.h"
 #include "proxy/nodes/attach/rpc.h"
@@ -139,7 +140,7 @@ int tc_run_protocol(struct tc_run *run, struct tc_error *err)
     result = check_rpc(run, err);
     for (uint32_t i = 0; result == 0 && i < spec->cluster.n; i++)
         if (spec->nodes[i].log[0])
-            tc_run_resolve_path(spec->path, spec->nodes[i].log, run->nodes.logs[i]);
+            tc_resolve_path(spec->path, spec->nodes[i].log, run->nodes.logs[i], TC_PATH_MAX);
     return result == 0 ? tc_run_settings(&run->nodes, err) : result;
 }
 

@@ -2,11 +2,11 @@
 
 #include "parse.h"
 #include "proxy/base/array.h"
+#include "proxy/base/words.h"
 #include "reports/json_lines.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define PATH_SIZE      1024
 #define LINE_ARENA_MAX ((size_t)16 << 20)
@@ -75,10 +75,8 @@ static int read_event_lines(struct tc_json_lines *lines, const char *path, struc
 int tc_record_events_read(const char *trace, struct tc_record_events *out, struct tc_error *err)
 {
     char path[PATH_SIZE];
-    const char *slash = strrchr(trace, '/');
-    int folder = slash ? (int)(slash - trace) + 1 : 0;
     *out = (struct tc_record_events){.items = NULL};
-    if ((size_t)snprintf(path, sizeof path, "%.*sobservations.jsonl", folder, trace) >= sizeof path)
+    if ((size_t)snprintf(path, sizeof path, "%.*sobservations.jsonl", tc_folder_len(trace), trace) >= sizeof path)
         return 0;
     struct tc_json_lines lines;
     int status = tc_json_lines_open(&lines, path, err);

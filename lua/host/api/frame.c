@@ -5,6 +5,7 @@
 #include "gossip.h"
 #include "internal.h"
 #include "lua/host/sandbox/module.h"
+#include "proxy/base/words.h"
 #include "sites.h"
 
 #include <stdlib.h>
@@ -101,8 +102,8 @@ static int use_module(lua_State *L)
     const char *name = luaL_checklstring(L, 1, &len);
     if (len == 0 || len >= TC_NAME_MAX || strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_") != len)
         return tc_lua_expected(L, 1, "a name of lower-case letters, digits and dashes");
-    const char *own = box->source ? box->source->path : "", *slash = strrchr(own, '/');
-    const char *folder = lua_pushlstring(L, own, slash ? (size_t)(slash - own) + 1 : 0);
+    const char *own = box->source ? box->source->path : "";
+    const char *folder = lua_pushlstring(L, own, tc_folder_len(own));
     const char *beside = frame->beside ? lua_pushfstring(L, "%s%s/%s.lua", folder, frame->beside, name) : NULL;
     struct tc_error err = {0};
     if (beside && !frame->file && box->script && box->script->sites && tc_sites_add_file(box->script, beside, &err))

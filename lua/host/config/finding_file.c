@@ -28,32 +28,13 @@ struct job {
 
 /* ---- paths ---- */
 
-/* Follows `path` from the absolute directory in `at`, without asking the file system. The root is "". */
-static bool follow_path(char at[static PATH_MAX], const char *path)
-{
-    if (*path == '/' || strcmp(at, "/") == 0)
-        at[0] = '\0';
-    for (path += strspn(path, "/"); *path; path += strspn(path, "/")) {
-        const size_t len = strcspn(path, "/"), used = strlen(at);
-        char *last = strrchr(at, '/');
-        if (used + 1 + len >= PATH_MAX)
-            return false;
-        if (len > 2 || strspn(path, ".") < len)
-            snprintf(at + used, PATH_MAX - used, "/%.*s", (int)len, path);
-        else if (len == 2 && last)
-            *last = '\0';
-        path += len;
-    }
-    return true;
-}
-
 /* The last part stays as it is, since the paths in a linked cluster file begin at the link. */
 static bool make_absolute(const char *path, char out[static PATH_MAX])
 {
     char parent[PATH_MAX], last[PATH_MAX];
     snprintf(parent, sizeof parent, "%s", path);
     snprintf(last, sizeof last, "%s", path);
-    return realpath(dirname(parent), out) && follow_path(out, basename(last));
+    return realpath(dirname(parent), out) && tc_follow_path(out, PATH_MAX, basename(last));
 }
 
 bool tc_finding_relate(const char *from, const char *to, char out[static TC_PATH_MAX])
@@ -66,7 +47,7 @@ bool tc_finding_relate(const char *from, const char *to, char out[static TC_PATH
         if (used + sizeof "../" > TC_PATH_MAX)
             return false;
         memcpy(out + used, "../", sizeof "../");
-        follow_path(dir, "..");
+        tc_follow_path(dir, PATH_MAX, "..");
     }
     const int len = snprintf(out + used, TC_PATH_MAX - used, "%s%s", used ? "" : "./", target + strlen(dir) + 1);
     return used + (size_t)len < TC_PATH_MAX;
@@ -76,7 +57,7 @@ static void resolve_path(struct job *job, const char *key, const char *path, cha
 {
     char whole[PATH_MAX], here[PATH_MAX];
     memcpy(whole, job->base, sizeof whole);
-    const bool fits = follow_path(whole, path);
+    const bool fits = tc_follow_path(whole, PATH_MAX, path);
     const size_t skipped = getcwd(here, sizeof here) && tc_is_inside(whole, here) ? strlen(here) + 1 : 0;
     if (!fits || snprintf(out, TC_PATH_MAX, "%s", whole + skipped) >= TC_PATH_MAX)
         tc_read_fail(&job->reader, key, "%s: the path is longer than %d bytes", key, TC_PATH_MAX - 1);
@@ -182,14 +163,15 @@ static void read_repeats(struct tc_reader *r, struct tc_finding_file *file)
 static bool find_base(struct job *job, const char *directory, const char *landmark)
 {
     char path[PATH_MAX];
-    if (!realpath(job->file->path, job->base) || !follow_path(job->base, "..") || !follow_path(job->base, directory))
+    if (!realpath(job->file->path, job->base) || !tc_follow_path(job->base, PATH_MAX, "..") ||
+        !tc_follow_path(job->base, PATH_MAX, directory))
         return false;
     memcpy(path, job->base, sizeof path);
-    if (!*directory || (follow_path(path, landmark) && access(path, F_OK) == 0))
+    if (!*directory || (tc_follow_path(path, PATH_MAX, landmark) && access(path, F_OK) == 0))
         return true;
     while (strncmp(directory, "../", 3) == 0)
         directory += 3;
-    return getcwd(job->base, sizeof job->base) && follow_path(job->base, directory);
+    return getcwd(job->base, sizeof job->base) && tc_follow_path(job->base, PATH_MAX, directory);
 }
 
 static void read_setting(struct job *job)

@@ -189,7 +189,7 @@ int tc_script_describe(const char *lua_dir, const char *path, struct tc_script_i
     int rc = tc_script_find(lua_dir, "scenarios", path, found, err);
     if (rc)
         return rc;
-    const char *last = strrchr(found, '/'), *name = last ? last + 1 : found, *dot = strrchr(name, '.');
+    const char *name = basename(found), *dot = strrchr(name, '.');
     *out = describe_file(name, dot ? (int)(dot - name) : (int)strlen(name));
     snprintf(out->path, sizeof out->path, "%s", found);
     rc = describe_scenario(lua_dir, found, out, is_attack, &scenario, err);

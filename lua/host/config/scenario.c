@@ -335,7 +335,7 @@ static int load_on(const char *lua_dir, const char *base, const char *protocol, 
  * TC_ENOT_FOUND if there is none. */
 static int load_derived(const char *lua_dir, const char *operand, struct tc_scenario *out, struct tc_error *err)
 {
-    const char *slash = strrchr(operand, '/'), *name = slash ? slash + 1 : operand;
+    const char *name = basename(operand);
     const int folder = (int)(name - operand);
     char base[512 + TC_NAME_MAX];
     int rc = TC_ENOT_FOUND;

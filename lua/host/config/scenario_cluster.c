@@ -2,6 +2,7 @@
 #include "protocol_file.h"
 #include "proxy/base/names.h"
 #include "proxy/base/shell.h"
+#include "proxy/base/words.h"
 #include "proxy/wire/described/described.h"
 #include "reference/replica/bugs.h"
 #include "reference/replica/replica.h"
@@ -29,8 +30,7 @@ void tc_scenario_cluster_defaults(struct tc_cluster_spec *spec, struct tc_load *
 static void use_copy(const char *cluster, const char *name, char path[static 2 * TC_PATH_MAX])
 {
     char copy[2 * TC_PATH_MAX];
-    const char *slash = strrchr(cluster, '/');
-    snprintf(copy, sizeof copy, "%.*sprotocol%s", slash ? (int)(slash - cluster) + 1 : 0, cluster, name);
+    snprintf(copy, sizeof copy, "%.*sprotocol%s", tc_folder_len(cluster), cluster, name);
     if (access(path, F_OK) != 0 && access(copy, F_OK) == 0)
         memcpy(path, copy, sizeof copy);
 }

@@ -41,12 +41,10 @@ void tc_suite_note(struct tc_suite *suite, const char *format, ...)
 static void join_path(struct tc_reader *r, const char *suite, const char *key, char path[static TC_PATH_MAX])
 {
     char given[TC_PATH_MAX];
-    const char *slash = strrchr(suite, '/');
     if (r->code)
         return;
     memcpy(given, path, sizeof given);
-    const int folder = given[0] == '/' || !slash ? 0 : (int)(slash - suite) + 1;
-    if (snprintf(path, TC_PATH_MAX, "%.*s%s", folder, suite, given) >= TC_PATH_MAX)
+    if (!tc_resolve_path(suite, given, path, TC_PATH_MAX))
         tc_read_fail(r, key, "%s%spath longer than %d bytes", key, *key ? ": " : "", TC_PATH_MAX - 1);
 }
 
@@ -267,8 +265,7 @@ static const char *const hunt_keys[] = {"budget", "scenario", "runs", "strategy"
 
 bool tc_suite_is_hunt_name(const char *scenario)
 {
-    const char *slash = strrchr(scenario, '/');
-    return strncmp(slash ? slash + 1 : scenario, TC_SUITE_HUNT "-", strlen(TC_SUITE_HUNT "-")) == 0;
+    return strncmp(basename(scenario), TC_SUITE_HUNT "-", strlen(TC_SUITE_HUNT "-")) == 0;
 }
 
 /* The entries "probe" and "hunt", and those of scenarios, take different keys. */

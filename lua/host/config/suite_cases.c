@@ -4,6 +4,7 @@
 
 #include "lua/host/api/probe.h"
 #include "proxy/base/array.h"
+#include "proxy/base/words.h"
 #include "reference/replica/replica.h"
 
 #include <stdio.h>
@@ -27,8 +28,7 @@ static int report_entry(const struct list *l, const struct tc_suite_entry *e, st
 static void write_operand(const struct tc_suite_entry *e, const char *protocol, char operand[static TC_PATH_MAX])
 {
     char name[TC_NAME_MAX];
-    const char *slash = strrchr(e->scenario, '/');
-    const int folder = slash ? (int)(slash - e->scenario) + 1 : 0;
+    const int folder = tc_folder_len(e->scenario);
     tc_scenario_name_on(protocol, e->scenario + folder, name);
     snprintf(operand, TC_PATH_MAX, "%.*s%s", folder, e->scenario, name);
 }
@@ -76,9 +76,8 @@ static void write_case_name(struct tc_suite_case *c, const char *scenario)
 {
     int used = snprintf(c->name, sizeof c->name, "%s", scenario);
     if (c->attack) {
-        const char *slash = strrchr(c->attack, '/');
-        used += snprintf(c->name + used, sizeof c->name - (size_t)used, " attack=%.*s", TC_NAME_MAX,
-                         slash ? slash + 1 : c->attack);
+        used +=
+            snprintf(c->name + used, sizeof c->name - (size_t)used, " attack=%.*s", TC_NAME_MAX, basename(c->attack));
     }
     for (uint32_t i = 0; i < c->arg_count && used < (int)sizeof c->name; i++)
         used += snprintf(c->name + used, sizeof c->name - (size_t)used, " %s", c->args[i]);

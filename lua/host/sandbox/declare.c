@@ -5,6 +5,7 @@
 
 #include "extend.h"
 #include "proxy/base/random.h"
+#include "proxy/base/words.h"
 #include "sandbox.h"
 
 #include <stdio.h>
@@ -143,8 +144,7 @@ static int load_cluster_file(lua_State *L)
     const char *name = luaL_checkstring(L, 1);
     if (box->script || !box->source)
         return luaL_error(L, "'load' is not available: a script is one file");
-    const char *slash = strrchr(box->source->path, '/');
-    int folder_len = name[0] == '/' || !slash ? 0 : (int)(slash - box->source->path) + 1;
+    const int folder_len = name[0] == '/' ? 0 : tc_folder_len(box->source->path);
     lua_pushlstring(L, box->source->path, (size_t)folder_len);
     lua_pushvalue(L, 1);
     lua_concat(L, 2);

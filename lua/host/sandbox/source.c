@@ -219,12 +219,11 @@ static bool is_yaml(const char *path)
 static int name_compose_file(struct tc_source *source, struct tc_error *err)
 {
     const size_t size = 4 * sizeof source->path + 64;
-    const char *slash = strrchr(source->path, '/');
     source->text = malloc(size);
     if (!source->text)
         return tc_error_set(err, TC_EMEMORY, "%s: out of memory", source->path);
     source->len = (size_t)snprintf(source->text, size, "return cluster { compose = '");
-    for (const char *at = slash ? slash + 1 : source->path; *at; at++)
+    for (const char *at = basename(source->path); *at; at++)
         source->len += (size_t)snprintf(source->text + source->len, size - source->len, "\\x%02x", (unsigned char)*at);
     source->len += (size_t)snprintf(source->text + source->len, size - source->len, "' }");
     return 0;

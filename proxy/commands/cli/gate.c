@@ -3,6 +3,7 @@
 
 #include "lua/host/config/finding_file.h"
 #include "proxy/base/virtual.h"
+#include "proxy/base/words.h"
 #include "reference/replica/bugs.h"
 #include "reports/failure.h"
 
@@ -64,15 +65,13 @@ static int apply_options(const struct tc_arguments *a, struct tc_suite *suite, s
 static void choose_findings_dir(struct tc_gate_files *g)
 {
     const struct tc_suite *suite = &g->suite;
-    const char *slash = strrchr(suite->path, '/');
     char *dir = g->findings_dir;
     if (g->is_single || suite->findings[0])
         (void)snprintf(dir, TC_PATH_MAX, "%s", g->is_single ? "." : suite->findings);
     else if (suite->entry_count > 0 && suite->entries[0].line == 0)
         (void)snprintf(dir, TC_PATH_MAX, "%.500s/" TC_GATE_FINDINGS, suite->path);
     else if (tc_script_is_path(g->a->operands[0]))
-        (void)snprintf(dir, TC_PATH_MAX, "%.*s" TC_GATE_FINDINGS, slash ? (int)(slash - suite->path) + 1 : 0,
-                       suite->path);
+        (void)snprintf(dir, TC_PATH_MAX, "%.*s" TC_GATE_FINDINGS, tc_folder_len(suite->path), suite->path);
     else
         (void)snprintf(dir, TC_PATH_MAX, "%s" TC_GATE_FINDINGS, access("turncoat/.", F_OK) == 0 ? "turncoat/" : "");
 }

@@ -45,12 +45,10 @@ static void remark_map(const struct tc_gate_files *g, const struct tc_suite_case
 {
     char path[TC_SUBPATH_MAX];
     const struct tc_suite_entry *e = c->entry;
-    const char *slash = strrchr(e->cluster, '/');
     bool is_named = !e->cluster[0];
     for (uint32_t i = 0; i < g->case_count; i++)
         is_named |= g->cases[i].entry->map[0] && strcmp(g->cases[i].entry->cluster, e->cluster) == 0;
-    (void)snprintf(path, sizeof path, "%.*s" TC_SUITE_REACTIONS ".tsv", slash ? (int)(slash - e->cluster) + 1 : 0,
-                   e->cluster);
+    (void)snprintf(path, sizeof path, "%.*s" TC_SUITE_REACTIONS ".tsv", tc_folder_len(e->cluster), e->cluster);
     if (!c->world->can_repeat && (e->map[0] || (g->intercepts && has_reactions(c))))
         tc_outcome_omit(out, "map", "the map of reactions needs virtual time");
     else if (e->map[0] && compares_reactions(g, c))

@@ -9,6 +9,7 @@
 #include "lua/host/config/protocol_files.h"
 #include "proxy/base/files/files.h"
 #include "proxy/base/random.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/running/running.h"
 #include "proxy/run/run.h"
 #include "reports/failure.h"
@@ -229,11 +230,10 @@ uint64_t tc_command_hash_library(const char *lua_dir)
 uint64_t tc_command_hash_script(const char *path)
 {
     char modules[TC_SUBPATH_MAX];
-    const char *slash = strrchr(path, '/');
     uint64_t hash;
     if (!*path || tc_decisions_content(&path, 1, &hash, NULL) < 0)
         return 0;
-    (void)snprintf(modules, sizeof modules, "%.*slib", slash ? (int)(slash - path) + 1 : 0, path);
+    (void)snprintf(modules, sizeof modules, "%.*slib", tc_folder_len(path), path);
     return tc_random_mix(hash, hash_modules(modules, 1));
 }
 

@@ -31,7 +31,7 @@ struct place {
 /* Splits "attacks/mine" or "attacks/mine.lua". The name becomes part of a Lua string and the path part of a comment. */
 static int read_place(const char *operand, struct place *out, struct tc_error *err)
 {
-    const char *last = strrchr(operand, '/'), *name = last ? last + 1 : operand;
+    const char *name = basename(operand);
     size_t len = strlen(name);
     if (len > 4 && strcmp(name + len - 4, ".lua") == 0)
         len -= 4;
@@ -198,7 +198,7 @@ static bool is_suite(const char *path)
  * SUITE_FILE. */
 static void choose_suite(const char *given, struct place *suite)
 {
-    const char *last = strrchr(given, '/'), *name = last ? last + 1 : given;
+    const char *name = basename(given);
     snprintf(suite->path, sizeof suite->path, "%.*s%s", (int)(name - given), given,
              strcmp(name, "cluster.lua") == 0 ? "suite.lua" : name);
     if (!is_suite(suite->path))

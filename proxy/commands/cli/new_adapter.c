@@ -292,7 +292,7 @@ static const struct language {
 /* NULL: the operand is no name with a known ending. */
 static const struct language *find_language(const char *operand)
 {
-    const char *last = strrchr(operand, '/'), *name = last ? last + 1 : operand;
+    const char *name = basename(operand);
     const size_t len = strspn(name, NAME_BYTES);
     for (size_t i = 0; len > 0 && strlen(operand) < TC_PATH_MAX && i < sizeof languages / sizeof *languages; i++)
         if (strcmp(name + len, languages[i].ending) == 0)

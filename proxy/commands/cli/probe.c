@@ -60,12 +60,12 @@ static int load_cluster(const char *lua_dir, struct parts *p, struct tc_error *e
 /* Beside the cluster file, or in the cluster's directory. Without --cluster, in the current directory. */
 static void name_default_file(const struct tc_arguments *a, char file[static TC_PATH_MAX])
 {
-    const char *cluster = tc_arguments_text(a, TC_OPTION_CLUSTER, ""), *slash = strrchr(cluster, '/');
+    const char *cluster = tc_arguments_text(a, TC_OPTION_CLUSTER, "");
     struct stat status;
     if (stat(cluster, &status) == 0 && S_ISDIR(status.st_mode))
         snprintf(file, TC_PATH_MAX, "%s/" TC_MAP_FILE, cluster);
     else
-        snprintf(file, TC_PATH_MAX, "%.*s" TC_MAP_FILE, slash ? (int)(slash - cluster) + 1 : 0, cluster);
+        snprintf(file, TC_PATH_MAX, "%.*s" TC_MAP_FILE, tc_folder_len(cluster), cluster);
 }
 
 static int choose_file(const struct tc_arguments *a, bool has_part, struct parts *p, struct tc_error *err)

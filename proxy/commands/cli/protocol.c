@@ -222,7 +222,7 @@ static int examine_trace(struct trace *t, const char *path, struct tc_error *err
 /* Reads the cluster file that a run wrote beside its trace. False: there is none that can be read. */
 static bool open_cluster_beside(const char *lua_dir, const char *trace, struct tc_cluster_spec *out)
 {
-    const char *slash = strrchr(trace, '/'), *name = slash ? slash + 1 : trace;
+    const char *name = basename(trace);
     char path[PATH_MAX];
     struct tc_error err = {0};
     snprintf(path, sizeof path, "%.*scluster.lua", (int)(name - trace), trace);

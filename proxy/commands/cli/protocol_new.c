@@ -73,7 +73,7 @@ static int read_arguments(const struct tc_arguments *a, struct tc_schema_search 
 /* That of the file, unless turncoat has a protocol of this name. */
 static void make_name(const char *lua_dir, const char *path, char name[static TC_NAME_MAX])
 {
-    const char *slash = strrchr(path, '/'), *base = slash ? slash + 1 : path;
+    const char *base = basename(path);
     const struct tc_protocol *known;
     char word[TC_NAME_MAX - 4] = "";
     for (size_t i = 0; base[i] && base[i] != '.' && i + 1 < sizeof word; i++)

@@ -2,6 +2,7 @@
 #include "command.h"
 #include "proxy/base/files/files.h"
 #include "proxy/base/formats.h"
+#include "proxy/base/words.h"
 #include "proxy/run/checkout.h"
 #include "proxy/run/dump.h"
 #include "proxy/run/repetition.h"
@@ -42,8 +43,7 @@ static const char *find_recording(const char *operand)
 static int explain_pruned(const char *path, int status, struct tc_error *err)
 {
     char dir[TC_SUBPATH_MAX];
-    const char *slash = strrchr(path, '/');
-    snprintf(dir, sizeof dir, "%.*s.", slash ? (int)(slash - path) + 1 : 0, path);
+    snprintf(dir, sizeof dir, "%.*s.", tc_folder_len(path), path);
     json_auto_t *result = tc_result_read(dir, &(struct tc_error){0});
     const char *repeat = json_string_value(json_array_get(json_object_get(result, "repeat"), 0));
     if (!tc_json_true(result, "pruned"))
@@ -362,8 +362,7 @@ static json_t *shrink_recording(struct tc_decisions *decisions, struct tc_run_re
 /* The path of shrunk.jsonl in the folder of `path`. */
 static void make_shrunk_path(const char *path, char *out, size_t size)
 {
-    const char *slash = strrchr(path, '/');
-    snprintf(out, size, "%.*sshrunk.jsonl", slash ? (int)(slash - path) + 1 : 0, path);
+    snprintf(out, size, "%.*sshrunk.jsonl", tc_folder_len(path), path);
 }
 
 /* Repeats the shrunk run with a run directory, which contains its report, and copies its decisions to shrunk.jsonl. */

@@ -5,6 +5,7 @@
 #include "nodes.h"
 #include "proxy/base/net/loop.h"
 #include "proxy/base/random.h"
+#include "proxy/base/words.h"
 #include "proxy/worlds/live/live.h"
 
 #include <errno.h>
@@ -267,7 +268,7 @@ static int spawn(struct tc_adapter_process *a, const struct tc_cluster_spec *spe
 {
     char directory[TC_PATH_MAX];
     int in[2] = {-1, -1}, out[2] = {-1, -1};
-    tc_run_resolve_path(spec->path, spec->adapter.directory[0] ? spec->adapter.directory : ".", directory);
+    tc_resolve_path(spec->path, spec->adapter.directory[0] ? spec->adapter.directory : ".", directory, TC_PATH_MAX);
     (void)signal(SIGPIPE, SIG_IGN);
     a->log_fd = open_log(log);
     a->has_log = log != NULL;

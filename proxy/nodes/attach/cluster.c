@@ -5,6 +5,7 @@
 #include "lab.h"
 #include "proxy/base/net/listen.h"
 #include "proxy/base/net/listen_link.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/running/running.h"
 #include "proxy/wire/keys/keys.h"
 #include "rpc.h"
@@ -234,15 +235,6 @@ static int add_client_keys(struct tc_run_nodes *nodes)
     return result;
 }
 
-void tc_run_resolve_path(const char *file, const char *path, char out[static TC_PATH_MAX])
-{
-    const char *slash = strrchr(file, '/');
-    if (path[0] == '/' || !slash)
-        snprintf(out, TC_PATH_MAX, "%s", path);
-    else
-        snprintf(out, TC_PATH_MAX, "%.*s/%s", (int)(slash - file), file, path);
-}
-
 void tc_run_key_missing(struct tc_run_nodes *nodes, uint16_t node, const char *path)
 {
     if (!nodes->key_missing.code)
@@ -259,7 +251,7 @@ static int add_own_key(struct tc_run_nodes *nodes, const struct tc_cluster_node 
                              node->id);
     if (!node->key[0])
         return 0;
-    tc_run_resolve_path(nodes->scenario->cluster.path, node->key, path);
+    tc_resolve_path(nodes->scenario->cluster.path, node->key, path, TC_PATH_MAX);
     const char *here = tc_running_map(node->id, node->key, path);
     if (access(here, F_OK) != 0 && errno == ENOENT) {
         tc_run_key_missing(nodes, node->id, path);

@@ -2,6 +2,7 @@
 #include "keys.h"
 
 #include "proxy/base/files/files.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/running/running.h"
 #include "proxy/wire/keys/keys.h"
 #include "proxy/wire/link/identity.h"
@@ -62,7 +63,7 @@ static int read_text(const struct tc_run_nodes *nodes, uint16_t node, const char
     char file[TC_PATH_MAX];
     const size_t len = strcspn(given, "#");
     snprintf(file, sizeof file, "%.*s", (int)len, given);
-    tc_run_resolve_path(nodes->scenario->cluster.path, file, path);
+    tc_resolve_path(nodes->scenario->cluster.path, file, path, TC_PATH_MAX);
     const char *here = tc_running_map(node, file, path);
     *is_absent = access(here, F_OK) != 0 && (errno == ENOENT || errno == ENAMETOOLONG);
     if (*is_absent)

@@ -2,6 +2,7 @@
 
 #include "intercept.h"
 #include "proxy/base/net/listen.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/driver/homes.h"
 #include "proxy/nodes/mapping/mapping.h"
 #include "proxy/nodes/running/running.h"
@@ -67,7 +68,7 @@ int tc_run_read_map(const struct tc_run_nodes *nodes, struct tc_topology *out, s
         replicas[node].name = names ? json_string_value(json_array_get(names, node)) : numbered[node];
     }
     if (spec->rpc_ca[0])
-        tc_run_resolve_path(tc_run_cluster_path(nodes), spec->rpc_ca, ca);
+        tc_resolve_path(tc_run_cluster_path(nodes), spec->rpc_ca, ca, TC_PATH_MAX);
     struct tc_mapping mapping = {.replicas = replicas,
                                  .replica_count = (uint16_t)spec->cluster.n,
                                  .chain = spec->cluster.id,

@@ -61,9 +61,6 @@ static inline const char *tc_run_cluster_path(const struct tc_run_nodes *nodes)
     return nodes->scenario->cluster.path[0] ? nodes->scenario->cluster.path : nodes->scenario->path;
 }
 
-/* Resolves `path`, which is relative to the directory of `file`. */
-void tc_run_resolve_path(const char *file, const char *path, char out[static TC_PATH_MAX]);
-
 /* Resolves the addresses of a cluster that runs already. Does nothing if that was done. TC_EUSAGE. */
 int tc_run_places(struct tc_run_nodes *nodes, struct tc_error *err);
 

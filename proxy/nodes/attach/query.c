@@ -1,6 +1,7 @@
 /* The certificates of replicas for the functions of a protocol file and for libcurl. */
 #include "query.h"
 
+#include "proxy/base/words.h"
 #include "proxy/nodes/running/running.h"
 #include "reports/out.h"
 #include "tls.h"
@@ -19,7 +20,7 @@ struct tc_run_query {
 static struct tc_slice read_file(const struct tc_run_nodes *nodes, uint16_t node, const char *name, struct tc_buf *text)
 {
     char path[TC_PATH_MAX];
-    tc_run_resolve_path(nodes->scenario->cluster.path, name, path);
+    tc_resolve_path(nodes->scenario->cluster.path, name, path, TC_PATH_MAX);
     const char *here = tc_running_map(node, name, path);
     if (!name[0] || !here[0] ||
         tc_out_read(here[0] == '/' ? "" : ".", here + (here[0] == '/'), FILE_MAX, text, NULL) != 0)

@@ -2,6 +2,7 @@
 
 #include "lab.h"
 #include "proxy/base/files/files.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/running/running.h"
 #include "proxy/nodes/sockets/processes.h"
 #include "proxy/nodes/start/written.h"
@@ -189,7 +190,7 @@ static void read_disk(struct tc_sampler *sampler, uint16_t node, struct tc_usage
         if (nodes->launch)
             snprintf(path, sizeof path, "%s/node%u", tc_launch_data_dir(nodes->launch), node);
         else if (home[0])
-            tc_run_resolve_path(tc_run_cluster_path(nodes), home, path);
+            tc_resolve_path(tc_run_cluster_path(nodes), home, path, TC_PATH_MAX);
         char *real = realpath(path, NULL);
         disk.is_unknown = !real;
         if (real)

@@ -36,7 +36,7 @@ static void name_command(const struct tc_beside_spec *beside, char name[static T
             char word[TC_PATH_MAX];
             const size_t length = strcspn(at, SEPARATORS);
             snprintf(word, sizeof word, "%.*s", (int)length, at);
-            const char *last = strrchr(word, '/') ? strrchr(word, '/') + 1 : word;
+            const char *last = basename(word);
             at += length;
             if (is_preparation(word))
                 at += strcspn(at, ";&|\n");

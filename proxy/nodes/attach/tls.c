@@ -2,6 +2,7 @@
 #include "proxy/wire/tls/tls.h"
 #include "injectors/network.h"
 #include "keys.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/running/running.h"
 #include "proxy/wire/link/link.h"
 #include "tls.h"
@@ -22,7 +23,7 @@ static const char *resolve(const struct tc_run_nodes *nodes, uint32_t node, cons
 {
     if (!path[0])
         return NULL;
-    tc_run_resolve_path(nodes->scenario->cluster.path, path, to);
+    tc_resolve_path(nodes->scenario->cluster.path, path, to, TC_PATH_MAX);
     const char *here = tc_running_map((uint16_t)node, path, to);
     return here[0] ? here : to;
 }

@@ -5,6 +5,7 @@
 #include "network.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/notes.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/attach/intercept.h"
 #include "proxy/nodes/attach/lab.h"
 #include "proxy/nodes/attach/query.h"
@@ -286,7 +287,7 @@ static int open_feed(void *self, struct tc_loop *loop, struct tc_error *err)
     static char ca[TC_PATH_MAX]; /* one run at a time */
     ca[0] = '\0';
     if (checks->scenario->cluster.rpc_ca[0])
-        tc_run_resolve_path(checks->scenario->cluster.path, checks->scenario->cluster.rpc_ca, ca);
+        tc_resolve_path(checks->scenario->cluster.path, checks->scenario->cluster.rpc_ca, ca, TC_PATH_MAX);
     const struct tc_follow_config config = {
         .ca = ca,
         .class = checks->nodes->driver->rpc,

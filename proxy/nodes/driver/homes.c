@@ -1,5 +1,7 @@
 #include "homes.h"
 
+#include "proxy/base/words.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -31,7 +33,6 @@ void tc_home_find_file(const struct tc_cluster_spec *spec, uint32_t node, const 
         separator = "";
         file += strlen(mount->target);
     }
-    const char *slash = folder[0] == '/' ? NULL : strrchr(spec->path, '/');
-    (void)snprintf(path, TC_HOME_PATH_MAX, "%.*s%s%s%s", slash ? (int)(slash + 1 - spec->path) : 0, spec->path, folder,
-                   separator, file);
+    (void)snprintf(path, TC_HOME_PATH_MAX, "%.*s%s%s%s", folder[0] == '/' ? 0 : tc_folder_len(spec->path), spec->path,
+                   folder, separator, file);
 }

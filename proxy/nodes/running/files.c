@@ -2,6 +2,7 @@
  * that reads keys needs no second way, and no key reaches a disk. */
 #include "internal.h"
 #include "proxy/base/pattern.h"
+#include "proxy/base/words.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -117,12 +118,12 @@ static struct tc_slice write_command(const char *directory, const char *log, str
 static const char *place_path(const struct tc_running_replica *replica, const char *named,
                               char path[static 2 * TC_PATH_MAX])
 {
-    const char *file = tc_running->spec->path, *slash = strrchr(file, '/');
+    const char *file = tc_running->spec->path;
     if (named[0] == '/')
         return named;
     if (!named[0] || tc_way_is_remote(replica->location.way))
         return "";
-    (void)snprintf(path, 2 * (size_t)TC_PATH_MAX, "%.*s%s", slash ? (int)(slash + 1 - file) : 0, file, named);
+    (void)snprintf(path, 2 * (size_t)TC_PATH_MAX, "%.*s%s", tc_folder_len(file), file, named);
     return path;
 }
 

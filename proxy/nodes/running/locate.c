@@ -27,7 +27,7 @@ bool tc_is_forwarder(const char *path)
         "kube-proxy", "k3s",
         /* Tunnels. */
         "kubectl", "oc", "ssh", "sshd", "sshd-session", "socat", "systemd-socket-proxyd", "rinetd", "stunnel"};
-    const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+    const char *name = basename(path);
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const size_t len = strlen(names[i]);
         if (strncmp(name, names[i], len) == 0 && (!name[len] || strchr("0123456789. ", name[len])))

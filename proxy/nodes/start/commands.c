@@ -7,6 +7,7 @@
 #include "program.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/pattern.h"
+#include "proxy/base/words.h"
 #include "view.h"
 
 #include <assert.h>
@@ -346,7 +347,7 @@ static int pass_changes(const struct tc_view_copy *made, const struct tc_view_co
     int status = 0;
     for (size_t i = 0; status == 0 && i < count; i++) {
         uint64_t room_bytes = TC_VIEW_COPY_BYTES;
-        const char *inner = tc_view_below(copies[i].at, made->at), *outer = tc_view_below(made->at, copies[i].at);
+        const char *inner = tc_find_below(copies[i].at, made->at), *outer = tc_find_below(made->at, copies[i].at);
         snprintf(from, sizeof from, "%s/changes%s", made->by, inner ? inner : "");
         snprintf(to, sizeof to, "%s/changes%s", copies[i].by, outer ? outer : "");
         if (!copies[i].from && (inner || outer) && access(from, F_OK) == 0)
@@ -381,7 +382,7 @@ int tc_commands_end_step(struct tc_commands *c, uint16_t step, struct tc_error *
 /* Copies are named after their originals, and stand beside them: overlay.h leaves the scratch directory out. */
 void tc_commands_twin_path(const struct tc_commands *c, uint16_t node, const char *path, char out[static TC_PATH_MAX])
 {
-    const char *below = tc_view_below(path, c->scratch);
+    const char *below = tc_find_below(path, c->scratch);
     if (!below || !*below || snprintf(out, TC_PATH_MAX, "%s/twin%u.%s", c->scratch, node, below + 1) >= TC_PATH_MAX)
         out[0] = '\0';
 }

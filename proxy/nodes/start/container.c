@@ -3,6 +3,7 @@
 #include "injectors/process/copy.h"
 #include "injectors/process/mounts.h"
 #include "injectors/process/paths.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/images/images.h"
 #include "view.h"
 
@@ -29,14 +30,7 @@ static bool is_directory(const char *path)
 static void normalise_path(const char *path, char out[static TC_PATH_MAX])
 {
     out[0] = '\0';
-    while (*(path += strspn(path, "/"))) {
-        const size_t len = strcspn(path, "/"), used = strlen(out);
-        if (strncmp(path, "..", len) != 0)
-            snprintf(out + used, TC_PATH_MAX - used, "/%.*s", (int)len, path);
-        else if (len == 2 && used > 0)
-            *strrchr(out, '/') = '\0';
-        path += len;
-    }
+    (void)tc_follow_path(out, TC_PATH_MAX, path);
 }
 
 /* As tc_view_find_file, and the last part is no link either. */
@@ -60,7 +54,7 @@ const struct tc_view_bind *tc_view_find_bind(const struct tc_view *view, const c
 {
     const struct tc_view_bind *found = NULL;
     for (size_t i = 0; i < view->bind_count; i++)
-        if (tc_view_below(path, view->binds[i].at) && (!found || tc_view_below(view->binds[i].at, found->at)))
+        if (tc_find_below(path, view->binds[i].at) && (!found || tc_find_below(view->binds[i].at, found->at)))
             found = &view->binds[i];
     return found;
 }
@@ -78,7 +72,7 @@ void tc_commands_inner_path(const struct tc_commands *c, uint16_t node, const ch
         if (!container->mounts[i].source)
             continue;
         find_source(c, container->mounts[i].source, source);
-        if (!tc_view_below(out, source) || strlen(source) <= longest)
+        if (!tc_find_below(out, source) || strlen(source) <= longest)
             continue;
         longest = strlen(source);
         snprintf(path, sizeof path, "%s%s", container->mounts[i].target, out + longest);
@@ -109,12 +103,12 @@ static bool would_hide(const struct tc_view *view, const char *path)
     static const char *const folders[] = {"/usr", "/etc", "/lib", "/lib64", "/var"};
     const char *programs = getenv("PATH");
     for (size_t i = 0; i < view->changed_count; i++)
-        if (tc_view_below(view->changed[i].at, path))
+        if (tc_find_below(view->changed[i].at, path))
             return true;
     if (!is_directory(path))
         return false;
     for (size_t i = 0; i < sizeof folders / sizeof *folders; i++)
-        if (tc_view_below(path, folders[i]))
+        if (tc_find_below(path, folders[i]))
             return true;
     return !programs || strstr(programs, path);
 }
@@ -247,7 +241,7 @@ static int bind_volume(struct tc_commands *c, uint16_t node, const char *name, s
                        struct tc_error *err)
 {
     const struct tc_view *view = c->views[node];
-    const char *below = view->data[0] ? tc_view_below(bind->at, view->data) : NULL;
+    const char *below = view->data[0] ? tc_find_below(bind->at, view->data) : NULL;
     int status = 0;
     if (name && count_uses(c, name) > 1) {
         snprintf(bind->by, sizeof bind->by, "%s" TC_VIEW_VOLUMES "/named.%s", c->scratch, name);

@@ -4,6 +4,7 @@
 
 #include "injectors/process/copy.h"
 #include "injectors/process/mounts.h"
+#include "proxy/base/words.h"
 #include "view.h"
 
 #include <stdio.h>
@@ -59,7 +60,7 @@ static int add_data(const struct tc_view *view, struct tc_disk *disk, struct tc_
 static bool has_bind_below(const struct tc_view *view, const struct tc_view_bind *bind)
 {
     for (size_t i = 0; i < view->bind_count; i++)
-        if (tc_view_below(view->binds[i].by, bind->by))
+        if (tc_find_below(view->binds[i].by, bind->by))
             return true;
     return false;
 }

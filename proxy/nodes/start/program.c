@@ -5,6 +5,7 @@
 #include "driver.h"
 #include "proxy/base/files/files.h"
 #include "proxy/base/shell.h"
+#include "proxy/base/words.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -116,12 +117,6 @@ static void expand_word(const struct command *c, const struct word *word, char t
     wordfree(&expanded);
 }
 
-static const char *get_file_name(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash ? slash + 1 : path;
-}
-
 static bool is_listed(const char *list, const char *name, size_t len)
 {
     char spaced[32];
@@ -133,7 +128,7 @@ static bool is_listed(const char *list, const char *name, size_t len)
  * $PATH, or lies in /bin or /usr/bin. */
 static bool is_tool(const char *list, const char *text)
 {
-    const char *name = get_file_name(text);
+    const char *name = basename(text);
     return (name == text || strncmp(text, "/bin/", 5) == 0 || strncmp(text, "/usr/bin/", 9) == 0) &&
            is_listed(list, name, strlen(name));
 }
@@ -141,7 +136,7 @@ static bool is_tool(const char *list, const char *text)
 /* Also with a version, and in a virtual environment. Many replicas are called "node", so that counts only as a tool. */
 static bool is_interpreter(const char *text)
 {
-    const char *name = get_file_name(text);
+    const char *name = basename(text);
     size_t len = strlen(name);
     while (len > 0 && strchr("0123456789.", name[len - 1]))
         len--;
@@ -311,7 +306,7 @@ static bool read_simple(struct command *c, size_t from, size_t end, struct choic
         return false;
     *out = (struct choice){.word = c->words[from]};
     find_executable(c, text, out->path);
-    if (strcmp(get_file_name(text), c->wanted) == 0 && (!is_interpreter(text) || is_binary(out->path)))
+    if (strcmp(basename(text), c->wanted) == 0 && (!is_interpreter(text) || is_binary(out->path)))
         return true;
     if (is_interpreter(text))
         choose_script(c, from + 1, end, out);
@@ -329,7 +324,7 @@ static bool has_wanted_name(const struct command *c, const struct word *word)
 {
     char text[PATH_MAX];
     expand_word(c, word, text);
-    return strcmp(get_file_name(text), c->wanted) == 0;
+    return strcmp(basename(text), c->wanted) == 0;
 }
 
 /* Of several programs, the one with the name of the other build counts. It may run more than once, as in "./node init
@@ -339,9 +334,7 @@ static int choose_program(struct command *c, struct choice *out, struct word pla
 {
     static struct choice next;
     bool is_named = false, is_single = true;
-    const char *slash = strrchr(c->spec->path, '/');
-    (void)snprintf(c->directory, sizeof c->directory, "%.*s.", slash ? (int)(slash - c->spec->path) + 1 : 0,
-                   c->spec->path);
+    (void)snprintf(c->directory, sizeof c->directory, "%.*s.", tc_folder_len(c->spec->path), c->spec->path);
     change_directory(c, c->start->container.workdir ? c->start->container.workdir : c->start->directory);
     split_command(c);
     *count = 0;
@@ -417,7 +410,7 @@ static int replace_program(const struct tc_cluster_spec *spec, struct tc_start_s
                            const char *word, bool is_file, struct tc_error *err)
 {
     static struct choice choice;
-    struct command c = {.spec = spec, .start = start, .wanted = get_file_name(named)};
+    struct command c = {.spec = spec, .start = start, .wanted = basename(named)};
     struct word places[WORDS_MAX];
     char quoted[TC_SHELL_LINE_MAX] = "";
     size_t count;
@@ -475,7 +468,7 @@ int tc_cluster_find_program(const struct tc_cluster_spec *spec, uint32_t replica
                             char path[static PATH_MAX], struct tc_error *err)
 {
     static struct choice choice;
-    struct command c = {.spec = spec, .start = &spec->nodes[replica].start, .wanted = get_file_name(program)};
+    struct command c = {.spec = spec, .start = &spec->nodes[replica].start, .wanted = basename(program)};
     struct word places[WORDS_MAX];
     size_t count;
     if (choose_program(&c, &choice, places, &count, err) < 0)

@@ -6,6 +6,7 @@
 
 #include "adopt.h"
 #include "movable.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/driver/launch_files.h"
 
 #include <assert.h>
@@ -27,22 +28,13 @@
 #define DIRECTORIES_MAX 4                        /* directory, home, data, and the cluster file's */
 #define TEMPORARY_MAX   (TC_VIEW_SHARED_MAX - 1) /* see add_temporary */
 
-const char *tc_view_below(const char *path, const char *directory)
-{
-    const size_t len = strlen(directory);
-    return strncmp(path, directory, len) == 0 && (path[len] == '/' || path[len] == '\0') ? path + len : NULL;
-}
-
 /* The absolute path of a directory that the cluster file names; its own directory for "". */
 static int find_directory(const struct tc_commands *c, const struct tc_start_spec *start, const char *what,
                           const char *named, char out[static TC_PATH_MAX], struct tc_error *err)
 {
     char path[2 * TC_PATH_MAX], found[PATH_MAX];
-    const char *file = c->spec->path, *slash = strrchr(file, '/');
-    if (named[0] == '/')
-        snprintf(path, sizeof path, "%s", named);
-    else
-        snprintf(path, sizeof path, "%.*s%s", slash ? (int)(slash - file + 1) : 0, file, *named ? named : ".");
+    const char *file = c->spec->path;
+    tc_resolve_path(file, *named ? named : ".", path, sizeof path);
     struct stat st;
     if (!realpath(path, found) || stat(found, &st) < 0 || !S_ISDIR(st.st_mode))
         return tc_error_set(err, TC_EUSAGE, "%s:%u: %s: expected a directory, found %s at %s", file, start->line, what,
@@ -57,11 +49,8 @@ static int find_directory(const struct tc_commands *c, const struct tc_start_spe
 void tc_view_find_file(const struct tc_commands *c, const char *named, char out[static TC_PATH_MAX])
 {
     char path[2 * TC_PATH_MAX], folder[PATH_MAX];
-    const char *file = c->spec->path, *slash = strrchr(file, '/');
-    if (named[0] == '/')
-        snprintf(path, sizeof path, "%s", named);
-    else
-        snprintf(path, sizeof path, "%.*s/%s", slash ? (int)(slash - file) : 1, slash ? file : ".", named);
+    const char *file = c->spec->path;
+    tc_resolve_path(strchr(file, '/') ? file : "./", named, path, sizeof path);
     snprintf(out, TC_PATH_MAX, "%s", path);
     for (size_t end = strlen(path); end-- > 1;) {
         if (path[end] != '/')
@@ -80,7 +69,7 @@ const struct tc_view_copy *tc_view_find_copy(const struct tc_view_copy *list, si
 {
     const struct tc_view_copy *found = NULL;
     for (size_t i = 0; i < count; i++)
-        if (tc_view_below(path, list[i].at) && (!found || tc_view_below(list[i].at, found->at)))
+        if (tc_find_below(path, list[i].at) && (!found || tc_find_below(list[i].at, found->at)))
             found = &list[i];
     return found;
 }
@@ -123,7 +112,7 @@ int tc_view_place_copy(const struct tc_commands *c, struct tc_view_copy *copy, c
 static bool is_nested(char (*directories)[TC_PATH_MAX], size_t count, size_t i)
 {
     for (size_t other = 0; other < count; other++) {
-        const char *below = tc_view_below(directories[i], directories[other]);
+        const char *below = tc_find_below(directories[i], directories[other]);
         if (below && (*below || other < i))
             return true;
     }
@@ -154,7 +143,7 @@ static bool find_own_folder(const struct tc_commands *c, char out[static TC_PATH
     for (size_t i = 0; i < c->temporary_count; i++)
         if (strcmp(out, c->temporary[i].at) == 0)
             return false;
-    return strcmp(out, "/dev") != 0 && !tc_view_below(out, "/proc");
+    return strcmp(out, "/dev") != 0 && !tc_find_below(out, "/proc");
 }
 
 /* In a user namespace an overlay cannot copy a directory of another user, and so nothing below it. If `directory` lies

@@ -71,9 +71,6 @@ static inline uint16_t tc_view_of_side(uint16_t node, uint16_t side)
 /* Makes the scratch directory, the shared copies and the view of each process. */
 int tc_views_make(struct tc_commands *c, struct tc_error *err);
 
-/* The rest of `path` below `directory`, with its slash; NULL if it is not below. */
-const char *tc_view_below(const char *path, const char *directory);
-
 /* The absolute path of a file that the cluster file names. It and its folders may not exist yet: links are resolved in
  * the folders that do. */
 void tc_view_find_file(const struct tc_commands *c, const char *named, char out[static TC_PATH_MAX]);

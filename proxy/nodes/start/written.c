@@ -1,5 +1,6 @@
 #include "written.h"
 
+#include "proxy/base/words.h"
 #include "view.h"
 
 #include <stdio.h>
@@ -18,7 +19,7 @@ static void visit_view(const struct tc_commands *c, const struct tc_view *view,
         visit(self, view->wiped);
     for (size_t i = 0; i < view->bind_count; i++) {
         const struct tc_view_bind *bind = &view->binds[i];
-        if (bind->is_read_only || (view->wiped[0] && tc_view_below(bind->by, view->wiped)))
+        if (bind->is_read_only || (view->wiped[0] && tc_find_below(bind->by, view->wiped)))
             continue;
         if (!bind->source[0])
             visit(self, bind->by);

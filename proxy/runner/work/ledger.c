@@ -3,6 +3,7 @@
 #include "plain.h"
 #include "proxy/base/files/files.h"
 #include "proxy/base/formats.h"
+#include "proxy/base/words.h"
 #include "reports/buf.h"
 #include "reports/json.h"
 #include "reports/json_lines.h"
@@ -36,8 +37,7 @@ static json_t *sum_plan(const json_t *head)
 /* What follows the directory `top` in the path; NULL if the path lies elsewhere. */
 static const char *find_below(const char *path, const char *top)
 {
-    const size_t len = strlen(top);
-    return len > 0 && strncmp(path, top, len) == 0 && (!path[len] || path[len] == '/') ? path + len : NULL;
+    return *top ? tc_find_below(path, top) : NULL;
 }
 
 /* A command's directory is OUT/FOLDER/TIME-SEED, and those of its cases lie beside it in OUT. */

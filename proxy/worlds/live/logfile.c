@@ -3,6 +3,7 @@
 #include "injectors/process/writer.h"
 #include "proxy/base/order.h"
 #include "proxy/base/pattern.h"
+#include "proxy/base/words.h"
 #include "source.h"
 
 #include <errno.h>
@@ -366,9 +367,9 @@ static void check_matches(struct tc_live_stream *log)
 static void search_files(struct tc_live_stream *log)
 {
     struct tc_live_files *files = log->files;
-    const char *path = log->source.path, *slash = strrchr(path, '/');
+    const char *path = log->source.path;
     char folder[PATH_MAX];
-    (void)snprintf(folder, sizeof folder, "%.*s.", slash ? (int)(slash - path) + 1 : 0, path);
+    (void)snprintf(folder, sizeof folder, "%.*s.", tc_folder_len(path), path);
     if (files->folder_watch < 0)
         files->folder_watch = inotify_add_watch(log->source.live->inotify_fd, folder, IN_CREATE | IN_MOVED_TO);
     files->has_new_name = false;

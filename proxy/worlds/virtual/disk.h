@@ -118,8 +118,6 @@ void tc_warp_note_untracked(const struct tc_warp_disk *disk, const char *what, c
 /* As open() and lstat() in the node's view. A link at the end of the path is not followed. */
 int tc_warp_open_path(const struct tc_warp_disk *disk, const char *path, int flags);
 bool tc_warp_stat_path(const struct tc_warp_disk *disk, const char *path, struct stat *status);
-/* True also if the paths are equal. */
-bool tc_warp_is_below(const char *path, const char *folder);
 /* The file at this path, which is added if it is new. NULL: there is none, or it is not tracked. */
 struct tc_warp_file *tc_warp_find_file(struct tc_warp_disk *disk, const char *path);
 /* A file with this inode that is not removed; NULL: none is known. */

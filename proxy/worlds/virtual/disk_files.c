@@ -2,6 +2,7 @@
 #include "disk.h"
 #include "injectors/process/mounts.h"
 #include "injectors/process/paths.h"
+#include "proxy/base/words.h"
 #include "shared_memory.h"
 
 #include <dirent.h>
@@ -132,16 +133,10 @@ void tc_warp_reset_disk(uint16_t node)
 
 /* ---- files ---- */
 
-bool tc_warp_is_below(const char *path, const char *folder)
-{
-    const size_t length = strlen(folder);
-    return strncmp(path, folder, length) == 0 && (path[length] == '/' || path[length] == '\0');
-}
-
 void tc_warp_pin_path(struct tc_warp_disk *disk, const char *path)
 {
     for (struct tc_warp_file *file = disk->files; file; file = file->next)
-        file->is_pinned |= !file->is_removed && tc_warp_is_below(path, file->path);
+        file->is_pinned |= !file->is_removed && tc_find_below(path, file->path);
 }
 
 struct tc_warp_file *tc_warp_find_inode(const struct tc_warp_disk *disk, dev_t device, ino_t inode)
@@ -172,7 +167,7 @@ static void pin_if_shared(struct tc_warp_disk *disk, const char *path, const str
 /* Python syncs no compiled module, and does not start with a torn one. That is no bug of the replica. */
 static bool is_ignored(const char *path)
 {
-    return (tc_mounts_is_kernels(path) && !tc_warp_is_below(path, "/dev/shm")) || strstr(path, "/__pycache__");
+    return (tc_mounts_is_kernels(path) && !tc_find_below(path, "/dev/shm")) || strstr(path, "/__pycache__");
 }
 
 struct tc_warp_file *tc_warp_find_file(struct tc_warp_disk *disk, const char *path)
@@ -209,7 +204,7 @@ void tc_warp_move_file(struct tc_warp_disk *disk, struct tc_warp_file *file, con
 {
     char *old = tc_warp_require(strdup(file->path));
     for (struct tc_warp_file *below = disk->files; below; below = below->next)
-        if (!below->is_removed && tc_warp_is_below(below->path, old))
+        if (!below->is_removed && tc_find_below(below->path, old))
             tc_warp_set_path(below, path, below->path + strlen(old));
     free(old);
 }

@@ -1,5 +1,6 @@
 /* The journal of a node's unsynced changes (disk.h): what enters it, and what a sync takes out of it. */
 #include "disk.h"
+#include "proxy/base/words.h"
 
 #include <assert.h>
 #include <fcntl.h>
@@ -149,7 +150,7 @@ void tc_warp_add_change(struct tc_warp_disk *disk, const struct tc_warp_change *
 static void sync_entry(struct tc_warp_disk *disk, struct tc_warp_change *c, const struct tc_warp_file *synced)
 {
     c->is_durable = c->folder->is_marked || (c->new_folder && c->new_folder->is_marked) ||
-                    (c->is_implied && !c->file->is_removed && tc_warp_is_below(synced->path, c->file->path));
+                    (c->is_implied && !c->file->is_removed && tc_find_below(synced->path, c->file->path));
     if (!c->is_durable)
         return;
     c->folder->is_marked = true;

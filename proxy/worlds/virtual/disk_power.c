@@ -1,5 +1,6 @@
 /* A loss of power: undoes changes of the journal (disk.h), the newest first, and lists them for the host. */
 #include "disk.h"
+#include "proxy/base/words.h"
 #include "shared_memory.h"
 
 #include <fcntl.h>
@@ -107,7 +108,7 @@ static bool undo_creation(struct tc_warp_disk *disk, const struct tc_warp_change
     if (nftw(route, remove_entry, 16, FTW_DEPTH | FTW_PHYS))
         return false;
     for (struct tc_warp_file *file = disk->files; file; file = file->next)
-        file->is_removed |= !file->is_removed && tc_warp_is_below(file->path, c->file->path);
+        file->is_removed |= !file->is_removed && tc_find_below(file->path, c->file->path);
     if (!c->file->is_marked)
         list_entry(disk, TC_DISK_UNCREATED, c->file->path, removed_bytes);
     return true;

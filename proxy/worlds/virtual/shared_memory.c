@@ -4,6 +4,8 @@
  * files of a node that sees the machine's /dev/shm in place of a copy, as the reference replicas do. */
 #include "shared_memory.h"
 
+#include "proxy/base/words.h"
+
 #include <dirent.h>
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -53,7 +55,7 @@ static struct owner *find_owner(const struct stat *status)
 
 void tc_warp_use_shared_memory(const struct tc_warp_disk *disk, const char *path, const struct stat *status)
 {
-    if (!tc_warp_is_below(path, SHARED_MEMORY))
+    if (!tc_find_below(path, SHARED_MEMORY))
         return;
     struct owner *owner = find_owner(status);
     if (owner) {

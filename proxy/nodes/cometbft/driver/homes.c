@@ -4,6 +4,7 @@
 #include "proxy/base/net/listen.h"
 #include "proxy/base/net/listen_link.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/cometbft/address.h"
 #include "proxy/nodes/cometbft/home.h"
 #include "proxy/nodes/cometbft/rpc.h"
@@ -30,9 +31,7 @@ void tc_home_locate(const struct tc_cluster_spec *spec, uint32_t node, const cha
     home->named = named;
     home->node = node;
     home->settings.files = tc_cometbft_files;
-    const char *slash = strrchr(spec->path, '/');
-    snprintf(home->path, sizeof home->path, "%.*s%s", named[0] != '/' && slash ? (int)(slash + 1 - spec->path) : 0,
-             spec->path, named);
+    tc_resolve_path(spec->path, named, home->path, sizeof home->path);
 }
 
 static void locate_node(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home)

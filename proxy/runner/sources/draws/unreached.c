@@ -1,5 +1,6 @@
 #include "unreached.h"
 
+#include "proxy/base/words.h"
 #include "reports/result/violations.h"
 
 #include <stdlib.h>
@@ -17,12 +18,6 @@ void tc_code_add(struct tc_buf *code, struct tc_code_block block)
         tc_buf_bytes(code, (const char *)&block, sizeof block);
 }
 
-static size_t measure_folder(const char *file)
-{
-    const char *slash = strrchr(file, '/');
-    return slash ? (size_t)(slash + 1 - file) : 0;
-}
-
 static int compare_numbers(unsigned long a, unsigned long b)
 {
     return (a > b) - (a < b);
@@ -30,8 +25,8 @@ static int compare_numbers(unsigned long a, unsigned long b)
 
 static int compare_folders(const struct tc_code_block *a, const struct tc_code_block *b)
 {
-    const int order = compare_numbers(measure_folder(a->file), measure_folder(b->file));
-    return order ? order : strncmp(a->file, b->file, measure_folder(a->file));
+    const int order = compare_numbers(tc_folder_len(a->file), tc_folder_len(b->file));
+    return order ? order : strncmp(a->file, b->file, tc_folder_len(a->file));
 }
 
 static int compare_files(const struct tc_code_block *a, const struct tc_code_block *b)
