@@ -1,4 +1,5 @@
 /* The settings in config.toml that a run reads, as programs and editors write them. */
+#include "proxy/base/bytes.h"
 #include "proxy/nodes/cometbft/numbers.h"
 #include "proxy/nodes/cometbft/settings.h"
 
@@ -103,6 +104,7 @@ static void files_saved_by_editors_and_tools_are_read(void **state)
         "[consensus]\ny = '''\ntimeout_commit = \"9s\"\n'''\ntimeout_commit = \"7s\"\n",
         "[rpc]\norigins = [\n  \"a\", # [x]\n]\n[consensus]\n#timeout_commit = \"9s\"\ntimeout_commit = \"7s\"\n",
         "[consensus]\ntimeout_commit = 7_000_000_000\n",
+        "[consensus]\ntimeout_commit = 7000000000# seven\n",
         "[consensus]\ntimeout_commit = 0x1A13B8600\n",
         "[consensus]\ntimeout_commit = \"\"\"\n7s\"\"\"\n",
         "consensus = { x = { timeout_commit = \"9s\" }, y = \"}\", timeout_commit = '7s' }\n",
@@ -126,7 +128,9 @@ static void a_list_of_peers_may_have_several_lines(void **state)
     assert_int_equal(places.persistent_peers.len, 11);
     assert_memory_equal(places.persistent_peers.data, "a@h:1,b@h:2", 11);
     assert_int_equal(places.seeds.len, 5);
-    assert_int_equal(parse("[p2p]\nseeds = \"c\\u0040h:3\"\n", &settings, NULL), TC_EUSAGE);
+    const struct tc_slice escaped = tc_slice_of("[p2p]\nseeds = \"c\\u0040h:3\"\n");
+    assert_int_equal(tc_cometbft_config_parse(escaped, NULL, &settings, &places, NULL), 0);
+    assert_true(tc_slice_is(places.seeds, "c@h:3"));
     assert_int_equal(parse("[p2p]\nseeds = [\"c@h:3\"]\n", &settings, NULL), TC_EUSAGE);
 }
 

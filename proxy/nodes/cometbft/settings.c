@@ -4,12 +4,15 @@
 #include "settings.h"
 #include "numbers.h"
 #include "proxy/base/bytes.h"
+#include "proxy/base/clean.h"
+#include "proxy/base/order.h"
+#include "proxy/wire/keys/fields_walk.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
-#define NAME_MAX  64 /* largest name of a section or key */
-#define DEPTH_MAX 64 /* of nested lists and tables */
+#define NAME_MAX 64 /* bytes of a key's name with its section, and the NUL */
 
 #define LITERAL(text)                                                                                                  \
     {                                                                                                                  \
@@ -106,12 +109,7 @@ static const struct key {
 #define KEY_COUNT (sizeof keys / sizeof *keys)
 _Static_assert(KEY_COUNT <= 64, "struct values has one bit for each key");
 
-/* ---- text ---- */
-
-static bool is_blank(uint8_t byte)
-{
-    return byte == ' ' || byte == '\t' || byte == '\r';
-}
+/* ---- values ---- */
 
 static bool is_any_word(struct tc_slice text, const char *const words[static 6])
 {
@@ -120,22 +118,6 @@ static bool is_any_word(struct tc_slice text, const char *const words[static 6])
         found |= tc_slice_is(text, words[i]);
     return found;
 }
-
-/* Appends a name in lower case, with underscores for hyphens and without quotation marks. Longer names are cut and then
- * match no key. */
-static void append_name(char name[static 2 * NAME_MAX], struct tc_slice text)
-{
-    size_t len = strlen(name);
-    for (size_t i = 0; i < text.len && len + 1 < 2 * NAME_MAX; i++) {
-        const uint8_t byte = text.data[i];
-        if (byte == '"' || byte == '\'' || is_blank(byte))
-            continue;
-        name[len++] = byte >= 'A' && byte <= 'Z' ? (char)(byte - 'A' + 'a') : byte == '-' ? '_' : (char)byte;
-    }
-    name[len] = '\0';
-}
-
-/* ---- values ---- */
 
 /* An empty text leaves the default. False: the text is too long. */
 static bool set_path(char path[static TC_SETTINGS_PATH_MAX], struct tc_slice text)
@@ -180,10 +162,14 @@ static bool set_value(struct values *values, const struct key *key, struct tc_sl
     return is_valid;
 }
 
-static const struct key *find_key(const char *name)
+/* A name that is too long is cut, and then matches no key. */
+static const struct key *find_key(struct tc_slice name)
 {
+    char folded[NAME_MAX] = "";
+    for (size_t i = 0; i < name.len && i + 1 < sizeof folded; i++)
+        folded[i] = (char)(name.data[i] == '-' ? '_' : tolower(name.data[i]));
     for (size_t i = 0; i < KEY_COUNT; i++)
-        if (strcmp(name, keys[i].name) == 0)
+        if (strcmp(folded, keys[i].name) == 0)
             return &keys[i];
     return NULL;
 }
@@ -191,175 +177,67 @@ static const struct key *find_key(const char *name)
 /* ---- the file ---- */
 
 struct reader {
-    struct tc_slice rest;
-    uint32_t line;
+    struct tc_key_walk walk;
+    const uint8_t *begin; /* of the file */
     struct values *values;
     struct tc_error *err;
+    int status;
 };
 
-static void advance(struct reader *r, size_t len)
+/* Lets a text outlast the walk: it points into the file, or to a copy if it had escapes. False: there is no room. */
+static bool keep_text(struct values *values, struct tc_slice written, struct tc_slice *text)
 {
-    for (; len > 0 && r->rest.len > 0; len--) {
-        r->line += r->rest.data[0] == '\n';
-        r->rest = tc_slice_after(r->rest, 1);
+    const uint8_t *kept = memmem(written.data, written.len, text->data, text->len);
+    if (!kept && text->len <= sizeof values->places->decoded - values->decoded) {
+        kept = memcpy(values->places->decoded + values->decoded, text->data, text->len);
+        values->decoded += text->len;
     }
+    text->data = kept;
+    return kept != NULL;
 }
 
-static bool take(struct reader *r, const char *word)
+static void read_value(void *self, const char *path, struct tc_slice text)
 {
-    const bool found = tc_slice_has_prefix(r->rest, word);
-    advance(r, found ? strlen(word) : 0);
-    return found;
-}
-
-static bool is_at_any(const struct reader *r, const char *bytes)
-{
-    return r->rest.len > 0 && r->rest.data[0] != '\0' && strchr(bytes, r->rest.data[0]);
-}
-
-/* Takes the text before the next of these bytes. */
-static struct tc_slice take_until(struct reader *r, const char *ends)
-{
-    const struct tc_slice begin = r->rest;
-    while (r->rest.len > 0 && !is_at_any(r, ends))
-        advance(r, 1);
-    return tc_slice_trim((struct tc_slice){begin.data, begin.len - r->rest.len});
-}
-
-/* Skips what stands between values: blanks, line breaks, commas and comments. False: the text has ended. */
-static bool skip_gaps(struct reader *r)
-{
-    while (is_at_any(r, " \t\r\n,#"))
-        if (take(r, "#"))
-            take_until(r, "\n");
-        else
-            advance(r, 1);
-    return r->rest.len > 0;
-}
-
-/* Takes a string of any of the four kinds. Returns what stands between its quotation marks. */
-static struct tc_slice take_string(struct reader *r)
-{
-    const bool has_escapes = tc_slice_has_prefix(r->rest, "\"");
-    const char *const three = has_escapes ? "\"\"\"" : "'''";
-    const bool is_long = tc_slice_has_prefix(r->rest, three);
-    const char *const marks = is_long ? three : three + 2;
-    take(r, marks);
-    if (is_long && !take(r, "\r\n"))
-        take(r, "\n");
-    const struct tc_slice begin = r->rest;
-    while (r->rest.len > 0 && !tc_slice_has_prefix(r->rest, marks) && (is_long || !is_at_any(r, "\n")))
-        advance(r, has_escapes && is_at_any(r, "\\") ? 2 : 1);
-    const struct tc_slice text = {begin.data, begin.len - r->rest.len};
-    while (is_at_any(r, three)) /* the text may end with marks of its own */
-        advance(r, 1);
-    return text;
-}
-
-/* Takes a name, parts of which may be strings, and appends it to `name`. */
-static void take_name(struct reader *r, char name[static 2 * NAME_MAX])
-{
-    append_name(name, take_until(r, "\"'=]}#\n"));
-    while (is_at_any(r, "\"'")) {
-        append_name(name, take_string(r));
-        append_name(name, take_until(r, "\"'=]}#\n"));
-    }
-}
-
-/* Joins the lines of a string that end with a backslash. False: it has another escape, which no address needs, or there
- * is no room. */
-static bool join_lines(struct values *values, struct tc_slice *text)
-{
-    struct reader r = {.rest = *text};
-    uint8_t *const room = values->places->decoded;
-    const size_t begin = values->decoded;
-    while (r.rest.len > 0) {
-        if (take(&r, "\\") && !is_at_any(&r, " \t\r\n"))
-            return false;
-        while (is_at_any(&r, " \t\r\n"))
-            advance(&r, 1);
-        for (; r.rest.len > 0 && !is_at_any(&r, "\\"); advance(&r, 1)) {
-            if (values->decoded == sizeof values->places->decoded)
-                return false;
-            room[values->decoded++] = r.rest.data[0];
-        }
-    }
-    *text = (struct tc_slice){room + begin, values->decoded - begin};
-    return true;
-}
-
-static int read_scalar(struct reader *r, const char *name)
-{
-    static const char *const expected[] = {"a duration like \"1m30s\"",
-                                           "true or false",
-                                           "a number of bytes",
-                                           "a text of at most 16 KiB without escapes",
-                                           "a path of at most 255 bytes without escapes",
-                                           "a number of peers"};
-    const struct reader before = *r;
-    struct tc_slice text = is_at_any(r, "\"'") ? take_string(r) : take_until(r, ",]}#\n");
-    const struct tc_slice written = tc_slice_trim((struct tc_slice){before.rest.data, before.rest.len - r->rest.len});
-    const struct key *key = find_key(name);
-    if (!key)
-        return 0;
+    static const char *const expected[] = {"a duration like \"1m30s\"",   "true or false",
+                                           "a number of bytes",           "a text of at most 16 KiB",
+                                           "a path of at most 255 bytes", "a number of peers"};
+    struct reader *r = self;
+    const struct key *key = find_key(tc_slice_of(path));
+    if (!key || r->status < 0)
+        return;
+    const struct tc_slice written = tc_slice_trim(r->walk.written);
+    const int first = written.len > 0 ? written.data[0] : 0;
+    const bool is_single = first != '[' && first != '{';
+    const uint8_t *comment = is_single && first != '"' && first != '\'' ? memchr(text.data, '#', text.len) : NULL;
+    if (comment) /* TOML needs no blank before it */
+        text.len = (size_t)(comment - text.data);
     r->values->in_file |= UINT64_C(1) << (key - keys);
-    const bool has_escapes = tc_slice_has_prefix(written, "\"") && text.len > 0 && memchr(text.data, '\\', text.len);
-    if ((!has_escapes || join_lines(r->values, &text)) && set_value(r->values, key, text))
-        return 0;
-    return tc_error_set(r->err, TC_EUSAGE, "line %u: %s: expected %s, found %.*s", before.line, name,
-                        expected[key->kind], (int)(written.len < 64 ? written.len : 64), (const char *)written.data);
-}
-
-static int read_entry(struct reader *r, const char *table, uint32_t depth);
-
-/* What stands in a list matches no key. */
-static int read_value(struct reader *r, const char *name, uint32_t depth)
-{
-    int rc = 0;
-    const bool is_table = take(r, "{");
-    if (!is_table && !take(r, "["))
-        return read_scalar(r, name);
-    if (find_key(name))
-        return tc_error_set(r->err, TC_EUSAGE, "line %u: %s: expected one value, found a %s", r->line, name,
-                            is_table ? "table" : "list");
-    if (depth == DEPTH_MAX)
-        return tc_error_set(r->err, TC_EUSAGE, "line %u: expected at most %d nested values", r->line, DEPTH_MAX);
-    while (rc == 0 && skip_gaps(r) && !is_at_any(r, "]}"))
-        rc = is_table ? read_entry(r, name, depth + 1) : read_value(r, "[", depth + 1);
-    advance(r, 1);
-    return rc;
-}
-
-/* Reads `key = value` of a table; "": the file's own. */
-static int read_entry(struct reader *r, const char *table, uint32_t depth)
-{
-    char name[2 * NAME_MAX] = "";
-    append_name(name, tc_slice_of(table));
-    append_name(name, (struct tc_slice){(const uint8_t *)".", *table != '\0'});
-    take_name(r, name);
-    if (!take(r, "="))
-        return 0;
-    while (is_at_any(r, " \t"))
-        advance(r, 1);
-    return read_value(r, name, depth);
+    if (is_single && keep_text(r->values, written, &text) && set_value(r->values, key, text))
+        return;
+    unsigned line = 1;
+    for (const uint8_t *at = r->begin; at < written.data; at++)
+        line += *at == '\n';
+    if (is_single)
+        r->status = tc_error_set(r->err, TC_EUSAGE, "line %u: %s: expected %s, found %.*s", line, key->name,
+                                 expected[key->kind], (int)tc_min(written.len, 64), (const char *)written.data);
+    else
+        r->status = tc_error_set(r->err, TC_EUSAGE, "line %u: %s: expected one value, found a %s", line, key->name,
+                                 first == '{' ? "table" : "list");
 }
 
 static int read_file(struct tc_slice text, struct values *values, struct tc_error *err)
 {
-    struct reader r = {text, 1, values, err};
-    char table[2 * NAME_MAX] = "";
-    int rc = 0;
-    take(&r, "\xef\xbb\xbf"); /* a byte-order mark */
-    while (rc == 0 && skip_gaps(&r)) {
-        if (take(&r, "[")) {
-            table[0] = '\0';
-            take_name(&r, table); /* that of a list of tables keeps its second [, and matches no key */
-        } else {
-            rc = read_entry(&r, table, 0);
-        }
-        take_until(&r, "\n");
-    }
-    return rc;
+    const int rc = tc_clean("its text", &text, err);
+    if (rc < 0 || text.len == 0)
+        return rc;
+    uint8_t *room = malloc(2 * text.len);
+    if (!room)
+        return tc_error_set(err, TC_EMEMORY, "no memory for the settings");
+    struct reader r = {.begin = text.data, .values = values, .err = err};
+    r.walk = (struct tc_key_walk){.visit = read_value, .self = &r, .scratch = room, .listed = room + text.len};
+    tc_key_walk_lines(&r.walk, text);
+    free(room);
+    return r.status;
 }
 
 /* ---- environment and flags ---- */
@@ -414,16 +292,17 @@ static void read_environment(const struct tc_cometbft_start *start, struct value
 static void read_flags(struct tc_slice row, struct values *values)
 {
     while (row.len > 0) {
-        char name[2 * NAME_MAX] = "";
-        struct reader r = {.rest = take_text(&row)};
-        if (take(&r, "--"))
-            append_name(name, take_until(&r, "="));
-        const struct key *key = find_key(name);
+        struct tc_slice text = take_text(&row);
+        const uint8_t *equals = memchr(text.data, '=', text.len);
+        const struct tc_slice flag = {text.data, equals ? (size_t)(equals - text.data) : text.len};
+        const struct key *key = tc_slice_has_prefix(flag, "--") ? find_key(tc_slice_after(flag, 2)) : NULL;
         if (!key)
             continue;
-        if (!take(&r, "="))
-            r.rest = key->kind == SWITCH ? (struct tc_slice)LITERAL("true") : take_text(&row);
-        (void)set_value(values, key, r.rest);
+        if (equals)
+            text = tc_slice_after(text, flag.len + 1);
+        else
+            text = key->kind == SWITCH ? tc_slice_of("true") : take_text(&row);
+        (void)set_value(values, key, text);
     }
 }
 

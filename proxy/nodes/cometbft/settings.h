@@ -22,7 +22,7 @@ struct tc_cometbft_places {
     struct tc_slice signer;                  /* priv_validator_laddr */
     struct tc_slice moniker;                 /* the name that its operator gave it */
     struct tc_slice version;                 /* of the program that wrote the file */
-    uint8_t decoded[16384];                  /* strings of the file whose lines had to be joined */
+    uint8_t decoded[16384];                  /* strings of the file that had escapes */
 };
 
 /* How a node is started. Each text of the two rows ends with a NUL; of two with the same name, the later one counts. */

@@ -1,6 +1,7 @@
 /* The values of TOML, INI, properties and .env files, by one lenient grammar: the program that owns the file has
  * accepted it. JSON is one value of that grammar. */
 #include "fields_walk.h"
+#include "proxy/base/characters.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -61,12 +62,7 @@ static uint8_t *put_unit(struct reader *r, uint8_t *out)
     char digits[5] = "";
     memcpy(digits, r->at, 4);
     r->at += 4;
-    const unsigned unit = strtoul(digits, NULL, 16) & 0xffff;
-    const unsigned more = unit < 0x80 ? 0 : unit < 0x800 ? 1 : 2;
-    *out++ = (uint8_t)(more == 0 ? unit : 0xff80u >> more | unit >> (6 * more));
-    for (unsigned i = more; i-- > 0;)
-        *out++ = (uint8_t)(0x80 | (unit >> (6 * i) & 0x3f));
-    return out;
+    return tc_utf8_put(out, strtoul(digits, NULL, 16) & 0xffff);
 }
 
 /* Copies one character or escape. A backslash at the end of a line joins the next one. */
@@ -164,6 +160,12 @@ static void enter_section(struct reader *r)
 
 /* ---- values ---- */
 
+static void visit_value(struct reader *r, const uint8_t *begin, struct tc_slice value)
+{
+    r->w->written = (struct tc_slice){begin, (size_t)(r->at - begin)};
+    tc_key_walk_visit(r->w, value);
+}
+
 static bool walk_value(struct reader *r, struct tc_slice *word);
 
 /* The rest of a list or table. Sets `bytes` if it is a list of them. */
@@ -199,6 +201,7 @@ static bool walk_value(struct reader *r, struct tc_slice *word)
     struct tc_slice value = {NULL, 0};
     bool is_read;
     skip_space(r);
+    const uint8_t *begin = r->at;
     if (is_at(r, "[{")) {
         is_read = ++r->w->depth <= TC_KEY_DEPTH_MAX && walk_parts(r, *r->at++ == '[', &value);
         r->w->depth--;
@@ -209,7 +212,7 @@ static bool walk_value(struct reader *r, struct tc_slice *word)
         is_read = value.len > 0;
     }
     if (is_read)
-        tc_key_walk_visit(r->w, value);
+        visit_value(r, begin, value);
     return is_read;
 }
 
@@ -231,10 +234,11 @@ static void walk_entry(struct reader *r)
     if (!enter_name(r, ".=:\n") || !(take(r, "=") || take(r, ":")))
         return;
     skip_any(r, " \t");
+    const uint8_t *begin = r->at;
     if (is_at(r, "\"'[{"))
         (void)walk_value(r, &(struct tc_slice){0});
     else
-        tc_key_walk_visit(r->w, take_unquoted(r));
+        visit_value(r, begin, take_unquoted(r));
 }
 
 void tc_key_walk_lines(struct tc_key_walk *w, struct tc_slice text)

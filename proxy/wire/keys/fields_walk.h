@@ -14,6 +14,7 @@ struct tc_key_walk {
     char path[TC_KEY_PATH_SIZE];
     size_t path_len; /* may exceed the room; restore it to leave a name or place */
     unsigned depth;
+    struct tc_slice written;   /* the reported value as it stands in the file; not set for YAML */
     uint8_t *scratch, *listed; /* for one text and for one list of bytes; each as long as the file */
 };
 
