@@ -5,6 +5,7 @@
 #include <grp.h>
 #include <sched.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -21,13 +22,8 @@ static bool write_line(const char *path, const char *text)
 
 static long read_number(const char *path, long missing)
 {
-    long number = missing;
-    FILE *file = fopen(path, "re");
-    if (file && fscanf(file, "%ld", &number) != 1)
-        number = missing;
-    if (file)
-        fclose(file);
-    return number;
+    char text[32];
+    return tc_files_read_text(path, text, sizeof text) > 0 ? strtol(text, NULL, 10) : missing;
 }
 
 /* Says what forbids a user namespace here, and the command that allows it. */

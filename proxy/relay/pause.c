@@ -22,14 +22,9 @@
 /* True if the thread is stopped, or has ended. */
 static bool is_still(pid_t pid, long thread)
 {
-    char path[64], text[256] = "";
-    (void)snprintf(path, sizeof path, "/proc/%d/task/%ld/stat", (int)pid, thread);
-    FILE *file = fopen(path, "re");
-    if (!file)
-        return true;
-    const char *name_end = fgets(text, sizeof text, file) ? strrchr(text, ')') : NULL;
-    (void)fclose(file);
-    return !name_end || strchr("tTZX", name_end[2]);
+    char name[32], text[256];
+    (void)snprintf(name, sizeof name, "task/%ld/stat", thread);
+    return tc_process_read(pid, name, text, sizeof text) == 0 || strchr("tTZX", *tc_process_stat_field(text, 3));
 }
 
 /* Looks at each thread, and with `traces` interrupts those that run. True: none ran. */

@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -40,21 +39,14 @@ static int send_signal(int pid_fd, int number)
 /* Until its parent has waited for the process, /proc has the status. Afterwards newer kernels have it. -1: neither. */
 static int read_status(const struct tc_relay_replica *replica)
 {
-    char path[32], text[1024] = "";
+    char text[1024];
     struct pid_info info = {.mask = PID_INFO_EXIT};
-    (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)replica->pid);
-    FILE *file = fopen(path, "re");
-    if (file && !fgets(text, sizeof text, file))
-        text[0] = '\0';
-    if (file)
-        (void)fclose(file);
-    const char *at = strrchr(text, ')'); /* the end of the second field */
-    const bool is_zombie = at && strncmp(at, ") Z", 3) == 0;
-    for (int field = 2; at && field < EXIT_FIELD; field++)
-        at = strchr(at + 1, ' ');
+    tc_process_read(replica->pid, "stat", text, sizeof text);
+    const bool is_zombie = *tc_process_stat_field(text, 3) == 'Z';
+    const char *at = tc_process_stat_field(text, EXIT_FIELD);
     if (syscall(SYS_ioctl, replica->pid_fd, PID_INFO, &info) == 0 && (info.mask & PID_INFO_EXIT))
         return info.exit_code;
-    return is_zombie && at ? (int)strtol(at, NULL, 10) : -1;
+    return is_zombie && *at ? (int)strtol(at, NULL, 10) : -1;
 }
 
 static void handle_exit(void *self, uint32_t events)

@@ -90,13 +90,9 @@ bool tc_relay_parse_unit(const char *groups, char unit[static TC_RELAY_UNIT_SIZE
 /* 0: it has ended. */
 static long read_parent(long pid)
 {
-    char path[64], text[256] = "";
-    (void)snprintf(path, sizeof path, "/proc/%ld/stat", pid);
-    FILE *file = fopen(path, "re");
-    const char *name_end = file && fgets(text, sizeof text, file) ? strrchr(text, ')') : NULL;
-    if (file)
-        (void)fclose(file);
-    return name_end && strlen(name_end) > strlen(") S") ? strtol(name_end + strlen(") S"), NULL, 10) : 0;
+    char text[256];
+    tc_process_read((pid_t)pid, "stat", text, sizeof text);
+    return strtol(tc_process_stat_field(text, 4), NULL, 10);
 }
 
 /* A wrapper such as cosmovisor has one child. What cron or sshd has started is in their units, but is no service. */

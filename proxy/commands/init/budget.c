@@ -1,5 +1,7 @@
 /* Limits the processor time of lua/init and its runs, and ends its computations after an interrupt. */
 #include "host.h"
+#include "proxy/base/files/files.h"
+#include "proxy/nodes/sockets/processes.h"
 
 #include <glob.h>
 #include <stdio.h>
@@ -24,27 +26,13 @@ static double read_spent_s(void)
     return read_usage_s(RUSAGE_SELF) + read_usage_s(RUSAGE_CHILDREN);
 }
 
-/* The line is empty if the process has ended. */
-static void read_line(const char *path, char *line, int size)
-{
-    FILE *file = fopen(path, "re");
-    if (!file || !fgets(line, size, file))
-        line[0] = '\0';
-    if (file)
-        (void)fclose(file);
-}
-
 static double read_process_s(long pid)
 {
-    char path[64], line[1024];
+    char text[1024];
     double ticks = 0;
-    snprintf(path, sizeof path, "/proc/%ld/stat", pid);
-    read_line(path, line, sizeof line);
-    const char *at = strrchr(line, ')'); /* the end of the second field */
-    for (int field = 3; at && field < FIELD_UTIME + 4; field++) {
-        at = strchr(at + 1, ' ');
-        ticks += at && field >= FIELD_UTIME ? strtod(at, NULL) : 0;
-    }
+    tc_process_read((pid_t)pid, "stat", text, sizeof text);
+    for (int field = FIELD_UTIME; field < FIELD_UTIME + 4; field++)
+        ticks += strtod(tc_process_stat_field(text, field), NULL);
     return ticks / (double)sysconf(_SC_CLK_TCK);
 }
 
@@ -55,7 +43,7 @@ static void add_children(long parent, long pids[static PROCESSES_MAX], size_t *c
     snprintf(pattern, sizeof pattern, "/proc/%ld/task/*/children", parent);
     const size_t threads = glob(pattern, GLOB_NOSORT, NULL, &lists) == 0 ? lists.gl_pathc : 0;
     for (size_t i = 0; i < threads; i++) {
-        read_line(lists.gl_pathv[i], line, sizeof line);
+        (void)tc_files_read_text(lists.gl_pathv[i], line, sizeof line);
         char *at = line;
         for (long pid; *count < PROCESSES_MAX && (pid = strtol(at, &at, 10)) > 0;)
             pids[(*count)++] = pid;

@@ -1,5 +1,7 @@
 #include "container.h"
 
+#include "processes.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -20,23 +22,10 @@
 
 extern char **environ;
 
-/* Reads the process's control groups into `text`. */
-static bool read_groups(pid_t pid, char *text, size_t size)
-{
-    char path[48];
-    snprintf(path, sizeof path, "/proc/%d/cgroup", (int)pid);
-    const int fd = open(path, O_RDONLY | O_CLOEXEC);
-    const ssize_t len = fd < 0 ? -1 : read(fd, text, size - 1);
-    if (fd >= 0)
-        close(fd);
-    text[len > 0 ? len : 0] = '\0';
-    return len > 0;
-}
-
 bool tc_container_of(pid_t pid, char id[static TC_CONTAINER_ID_SIZE])
 {
     char groups[4096];
-    if (!read_groups(pid, groups, sizeof groups))
+    if (!tc_process_read(pid, "cgroup", groups, sizeof groups))
         return false;
     for (const char *at = groups; *at; at++) {
         const size_t len = strspn(at, NAME_DIGITS);
@@ -76,7 +65,7 @@ static pid_t find_by_group(const char *name)
     DIR *proc = opendir("/proc");
     for (struct dirent *entry; proc && (entry = readdir(proc));) {
         const long pid = strtol(entry->d_name, NULL, 10);
-        if (pid > 0 && (!first || pid < first) && read_groups((pid_t)pid, groups, sizeof groups) &&
+        if (pid > 0 && (!first || pid < first) && tc_process_read((pid_t)pid, "cgroup", groups, sizeof groups) &&
             is_in_group(groups, name))
             first = pid;
     }

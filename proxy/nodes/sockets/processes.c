@@ -135,18 +135,26 @@ const struct tc_socket_holder *tc_processes_holders(const struct tc_processes *p
 
 /* ---- one process ---- */
 
-static size_t read_text(pid_t pid, const char *name, char *text, size_t size)
+size_t tc_process_read(pid_t pid, const char *name, char *text, size_t size)
 {
     char path[64];
     size_t len = 0;
     snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return 0;
-    for (ssize_t got; len < size && (got = read(fd, text + len, size - len)) > 0;)
+    for (ssize_t got; fd >= 0 && len + 1 < size && (got = read(fd, text + len, size - len - 1)) > 0;)
         len += (size_t)got;
-    close(fd);
+    if (fd >= 0)
+        close(fd);
+    text[len] = '\0';
     return len;
+}
+
+const char *tc_process_stat_field(const char *stat, int field)
+{
+    const char *at = strrchr(stat, ')'); /* the end of the second field, a name that may contain any character */
+    for (int passed = 2; at && passed < field; passed++)
+        at = strchr(at + 1, ' ');
+    return at ? at + 1 : "";
 }
 
 bool tc_process_link(pid_t pid, const char *name, char *path, size_t size)
@@ -161,14 +169,8 @@ bool tc_process_link(pid_t pid, const char *name, char *path, size_t size)
 uint64_t tc_process_started(pid_t pid)
 {
     char text[1024];
-    uint64_t ticks;
-    const size_t len = read_text(pid, "stat", text, sizeof text - 1);
-    text[len] = '\0';
-    const char *at = strrchr(text, ')'); /* the name may contain any character, including brackets */
-    /* The start is the 22nd field; the name is the second. */
-    for (int field = 2; at && field < 22; field++)
-        at = strchr(at + 1, ' ');
-    return at && sscanf(at, " %" SCNu64, &ticks) == 1 ? ticks : 0;
+    tc_process_read(pid, "stat", text, sizeof text);
+    return strtoull(tc_process_stat_field(text, 22), NULL, 10);
 }
 
 /* The text after `name` at the beginning of a line; NULL: there is none. */
@@ -181,7 +183,7 @@ static const char *find_entry(const char *text, const char *name)
 bool tc_process_user(pid_t pid, struct tc_process_user *user)
 {
     char text[4096], *end;
-    text[read_text(pid, "status", text, sizeof text - 1)] = '\0';
+    tc_process_read(pid, "status", text, sizeof text);
     *user = (struct tc_process_user){.user = 0};
     const char *users = find_entry(text, "Uid:"), *groups = find_entry(text, "Gid:");
     const char *more = find_entry(text, "Groups:");

@@ -40,6 +40,12 @@ const struct tc_socket_holder *tc_processes_holders(const struct tc_processes *p
 
 /* ---- one process ---- */
 
+/* Reads the beginning of a file in /proc/PID, with a NUL behind it. Returns its length; 0: the process has ended. */
+size_t tc_process_read(pid_t pid, const char *name, char *text, size_t size);
+
+/* Where a field begins in the text of the file "stat", by its number in proc(5), from 3 on; "" if the text lacks it. */
+const char *tc_process_stat_field(const char *stat, int field);
+
 /* The target of a link in /proc/PID, such as "exe", "cwd" or "fd/1". False: it has ended, or may not be read. */
 bool tc_process_link(pid_t pid, const char *name, char *path, size_t size);
 
