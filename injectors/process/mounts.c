@@ -1,8 +1,8 @@
 #include "mounts.h"
 
 #include "overlay.h"
-#include "pass.h"
 #include "paths.h"
+#include "proxy/base/net/pass.h"
 #include "proxy/base/words.h"
 #include "rights.h"
 

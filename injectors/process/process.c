@@ -1,6 +1,6 @@
 #include "process.h"
 
-#include "pass.h"
+#include "proxy/base/net/pass.h"
 #include "proxy/base/nodeset.h"
 #include "wire.h"
 

@@ -3,8 +3,8 @@
 #include "child.h"
 #include "counters.h"
 #include "descendants.h"
-#include "pass.h"
 #include "proxy/base/files/files.h"
+#include "proxy/base/net/pass.h"
 #include "sides.h"
 #include "terminal.h"
 

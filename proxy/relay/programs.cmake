@@ -1,6 +1,6 @@
 # The relay as a static program, for each processor that has a compiler here. turncoat contains these programs.
 # musl's wrappers call the distribution's own gcc, so these sources keep to the part of C23 that GCC 12 knows.
-set(relay_sources proxy/base/array.c proxy/base/error.c proxy/base/net/listen.c proxy/base/net/loop.c)
+set(relay_sources proxy/base/array.c proxy/base/error.c proxy/base/net/listen.c proxy/base/net/loop.c proxy/base/net/pass.c)
 foreach(name address facts listeners netlink netspace processes sockets survey table)
   list(APPEND relay_sources proxy/nodes/sockets/${name}.c)
 endforeach()

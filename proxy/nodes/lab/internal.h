@@ -2,8 +2,8 @@
 #ifndef TC_LAB_INTERNAL_H
 #define TC_LAB_INTERNAL_H
 
-#include "injectors/process/pass.h"
 #include "lab.h"
+#include "proxy/base/net/pass.h"
 
 enum tc_lab_request_kind {
     TC_LAB_SOCKETS,   /* `count` sockets of `family` and `type`; of AF_NETLINK, those of sock_diag */

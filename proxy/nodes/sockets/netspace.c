@@ -1,6 +1,7 @@
 /* Opens a netlink socket inside a network namespace. The socket stays in the namespace in which it was opened,
  * whichever process uses it: only a forked child, which ends at once, ever enters another namespace. */
 #include "internal.h"
+#include "proxy/base/net/pass.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -41,41 +42,15 @@ static _Noreturn void run_child(int process, int to)
         enter_namespace(process, "ns/net", CLONE_NEWNET) ||
         (enter_namespace(process, "ns/user", CLONE_NEWUSER) && enter_namespace(process, "ns/net", CLONE_NEWNET));
     const int fd = entered ? open_netlink() : -1;
-    int reason = fd < 0 ? errno : 0;
-    union {
-        struct cmsghdr header;
-        char space[CMSG_SPACE(sizeof(int))];
-    } control = {0};
-    struct iovec part = {.iov_base = &reason, .iov_len = sizeof reason};
-    struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
-    if (fd >= 0) {
-        control.header =
-            (struct cmsghdr){.cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS, .cmsg_len = CMSG_LEN(sizeof(int))};
-        memcpy(CMSG_DATA(&control.header), &fd, sizeof fd);
-        message.msg_control = control.space;
-        message.msg_controllen = sizeof control.space;
-    }
-    _exit(sendmsg(to, &message, MSG_NOSIGNAL) < 0);
+    const int reason = fd < 0 ? errno : 0;
+    _exit(tc_pass_send(to, &reason, sizeof reason, &fd, fd >= 0, 0) < 0);
 }
 
 /* Receives what the child sent: a descriptor, or -1 with errno. */
 static int receive_descriptor(int from)
 {
-    union {
-        struct cmsghdr header;
-        char space[CMSG_SPACE(sizeof(int))];
-    } control;
     int reason = EPIPE, fd = -1;
-    ssize_t got;
-    struct iovec part = {.iov_base = &reason, .iov_len = sizeof reason};
-    struct msghdr message = {
-        .msg_iov = &part, .msg_iovlen = 1, .msg_control = control.space, .msg_controllen = sizeof control.space};
-    do
-        got = recvmsg(from, &message, MSG_CMSG_CLOEXEC);
-    while (got < 0 && errno == EINTR);
-    const struct cmsghdr *header = got > 0 ? CMSG_FIRSTHDR(&message) : NULL;
-    if (header && header->cmsg_type == SCM_RIGHTS)
-        memcpy(&fd, CMSG_DATA(header), sizeof fd);
+    (void)tc_pass_receive(from, &reason, sizeof reason, &fd, &(size_t){1}, 0);
     errno = reason;
     return fd;
 }
