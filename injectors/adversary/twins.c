@@ -101,18 +101,6 @@ static void list_partitions(struct scenarios *s, uint32_t quorum, uint32_t alike
     }
 }
 
-/* a · b modulo m, for a, b < m ≤ 2^63, by doubling and adding, since the product may exceed 64 bits. */
-static uint64_t multiply_modulo(uint64_t a, uint64_t b, uint64_t m)
-{
-    uint64_t product = 0;
-    for (; b > 0; b >>= 1) {
-        if (b & 1)
-            product = (product + a) % m;
-        a = (a + a) % m;
-    }
-    return product;
-}
-
 /* Maps an index to 0 … total-1 so that consecutive indices are far apart: multiplies by a step coprime to `total`. */
 static uint64_t spread_index(uint64_t index, uint64_t total)
 {
@@ -130,7 +118,7 @@ static uint64_t spread_index(uint64_t index, uint64_t total)
         a = total;
         b = step;
     }
-    return multiply_modulo(index % total, step % total, total);
+    return (uint64_t)((unsigned __int128)index * step % total);
 }
 
 static uint32_t count_twins(const struct tc_adversary_config *config)

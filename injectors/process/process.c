@@ -76,8 +76,7 @@ uint64_t tc_supervisor_stop(struct tc_supervisor *supervisor)
     if (!supervisor)
         return 0;
     close(supervisor->fd); /* the supervisor then kills all its descendants and exits */
-    while (wait4(supervisor->pid, NULL, 0, &usage) < 0 && errno == EINTR)
-        ;
+    (void)TEMP_FAILURE_RETRY(wait4(supervisor->pid, NULL, 0, &usage));
     while (supervisor->first) {
         struct waiting *event = supervisor->first;
         supervisor->first = event->next;

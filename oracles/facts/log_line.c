@@ -30,13 +30,9 @@ static size_t count_letters(const char *text)
 /* Ignores case. The list is in lower case, and ends with NULL. */
 static bool is_one_of(const char *word, size_t len, const char *const *list)
 {
-    for (; *list; list++) {
-        size_t same = 0;
-        while (same < len && (word[same] | 0x20) == (*list)[same])
-            same++;
-        if (same == len && !(*list)[len])
+    for (; *list; list++)
+        if (strlen(*list) == len && strncasecmp(word, *list, len) == 0)
             return true;
-    }
     return false;
 }
 

@@ -35,9 +35,7 @@ struct selector {
 
 static const char *skip_text(const char *at)
 {
-    while (*at == ' ' || *at == '\t')
-        at++;
-    return at;
+    return at + strspn(at, " \t");
 }
 
 static int parse_selector(const char *text, struct selector *out, struct tc_error *err)
@@ -64,24 +62,12 @@ static int parse_selector(const char *text, struct selector *out, struct tc_erro
     return 0;
 }
 
-/* Parses a number without libm and locale: digits and at most one point. */
+/* Accepts only digits and at most one point. */
 static const char *parse_decimal(const char *at, double *out)
 {
-    double whole = 0;
-    double scale = 1;
-    bool point = false;
-    const char *begin = at;
-    for (; tc_is_digit(*at) || (*at == '.' && !point); at++) {
-        if (*at == '.') {
-            point = true;
-            continue;
-        }
-        whole = whole * 10 + (*at - '0');
-        if (point)
-            scale *= 10;
-    }
-    *out = whole / scale;
-    return at == begin || (at == begin + 1 && point) ? NULL : at;
+    char *end;
+    *out = strtod(at, &end);
+    return end > at && (size_t)(end - at) <= strspn(at, "0123456789.") ? end : NULL;
 }
 
 static int bad_condition(const char *text, const char *expected, struct tc_error *err)

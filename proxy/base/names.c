@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
 static const char *const kinds[TC_KIND_COUNT] = {
     "other", "request", "propose", "vote", "certificate", "new_view", "view_change", "checkpoint", "reply", "sync",
 };
@@ -98,18 +100,11 @@ int tc_phase_parse(const char *word)
 
 bool tc_is_replica_name(const char *name)
 {
-    size_t len = 0, letters = 0, digits = 0;
-    for (; name && name[len]; len++) {
-        const char c = name[len];
-        if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'))
-            letters++;
-        else if (c >= '0' && c <= '9')
-            digits++;
-        else if (c != '.' && c != '_' && c != '-')
-            return false;
-    }
-    const bool is_client = digits > 0 && name[0] == 'c' && digits + 1 == len;
-    return letters > 0 && len < TC_NAME_MAX && !is_client;
+    const size_t len = name ? strspn(name, LETTERS "0123456789._-") : 0;
+    if (len == 0 || len >= TC_NAME_MAX || name[len] || strcspn(name, LETTERS) == len)
+        return false;
+    const bool is_client = name[0] == 'c' && len > 1 && strspn(name + 1, "0123456789") == len - 1;
+    return !is_client;
 }
 
 const char *tc_node_name(uint32_t node, char buffer[static 8])

@@ -2,6 +2,7 @@
 
 #include "fields_alloc.h"
 
+#include <sodium.h>
 #include <string.h>
 
 int64_t tc_wire_frame(struct tc_slice in)
@@ -182,15 +183,6 @@ static int add_macs(const struct tc_protocol_env *env, Wire__Envelope *envelope,
     return 0;
 }
 
-/* In constant time, so that the duration does not reveal how many bytes are correct. */
-static bool mac_equal(const uint8_t *a, const uint8_t *b)
-{
-    uint8_t difference = 0;
-    for (size_t i = 0; i < TC_MAC_SIZE; i++)
-        difference |= (uint8_t)(a[i] ^ b[i]);
-    return difference == 0;
-}
-
 int tc_wire_check_mac(const struct tc_protocol_env *env, const Wire__Envelope *envelope, uint32_t self, uint32_t first)
 {
     char domain[TC_WIRE_DOMAIN_SIZE];
@@ -201,7 +193,8 @@ int tc_wire_check_mac(const struct tc_protocol_env *env, const Wire__Envelope *e
     int rc = tc_mac(env->keys, self, envelope->sender, domain, tc_wire_slice(envelope->body), expected);
     if (rc != 0)
         return rc;
-    return mac_equal(expected, envelope->macs.data + (size_t)(self - first) * TC_MAC_SIZE) ? 0 : TC_ESIGNATURE;
+    static_assert(TC_MAC_SIZE == 16);
+    return crypto_verify_16(expected, envelope->macs.data + (size_t)(self - first) * TC_MAC_SIZE) ? TC_ESIGNATURE : 0;
 }
 
 int tc_wire_seal(const struct tc_protocol_env *env, Wire__Envelope *envelope, uint32_t client, struct tc_arena *arena)

@@ -1,5 +1,6 @@
 #include "measure.h"
 
+#include "proxy/base/bytes.h"
 #include "reports/json.h"
 
 #include <math.h>
@@ -9,11 +10,8 @@
 /* Copies the text without the spaces around it. False if it does not fit. */
 static bool copy_trimmed(const char *text, size_t len, char *to, size_t size)
 {
-    for (; len > 0 && *text == ' '; len--)
-        text++;
-    while (len > 0 && text[len - 1] == ' ')
-        len--;
-    return (size_t)snprintf(to, size, "%.*s", (int)len, text) < size;
+    const struct tc_slice part = tc_slice_trim((struct tc_slice){(const uint8_t *)text, len});
+    return (size_t)snprintf(to, size, "%.*s", (int)part.len, (const char *)part.data) < size;
 }
 
 /* Sets the condition if the metric `name` has this statistic. Only a time needs a unit. */

@@ -191,18 +191,9 @@ static int read_file(struct tc_wal *wal, uint64_t number, tc_wal_record_fn *each
 /* Creates the directory and its missing parents. False: errno has the reason. */
 static bool make_directory(const char *dir)
 {
-    char part[PATH_MAX];
     if (mkdir(dir, 0700) == 0 || errno == EEXIST)
         return true;
-    if (errno != ENOENT || (size_t)snprintf(part, sizeof part, "%s", dir) >= sizeof part)
-        return false;
-    for (char *slash = strchr(part + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
-        *slash = '\0';
-        if (mkdir(part, 0700) < 0 && errno != EEXIST)
-            return false;
-        *slash = '/';
-    }
-    return mkdir(dir, 0700) == 0 || errno == EEXIST;
+    return errno == ENOENT && tc_files_make_path(dir, NULL) == 0 && chmod(dir, 0700) == 0;
 }
 
 static int open_directory(struct tc_wal *wal, const char *dir, struct tc_error *err)

@@ -76,14 +76,6 @@ static uint64_t find_later_record(struct tc_slice file, uint64_t offset, uint64_
     return 0;
 }
 
-static bool is_zero(struct tc_slice file, uint64_t offset)
-{
-    for (uint64_t i = offset; i < file.len; i++)
-        if (file.data[i])
-            return false;
-    return true;
-}
-
 static int check_header(struct tc_slice file, uint64_t number, struct tc_error *err)
 {
     uint8_t header[TC_WAL_HEADER_SIZE];
@@ -112,7 +104,7 @@ int tc_wal_scan(struct tc_slice file, uint64_t number, tc_wal_record_fn *each, v
     if (end->offset > file.len) /* the last record is complete, only its padding is missing */
         end->torn = true;
     else
-        end->torn = !is_zero(file, end->offset);
+        end->torn = end->offset < file.len && !sodium_is_zero(file.data + end->offset, file.len - end->offset);
     if (number > 1 && end->records == 0)
         return tc_error_set(err, TC_EMALFORMED, "offset %d: the snapshot that begins the file is corrupt",
                             TC_WAL_HEADER_SIZE);

@@ -190,8 +190,7 @@ static int wait_for_gnuplot(pid_t pid, struct tc_error *err)
     while (ready < 0 && errno == EINTR);
     if (ready == 0)
         kill(pid, SIGKILL);
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-        continue;
+    (void)TEMP_FAILURE_RETRY(waitpid(pid, &status, 0));
     tc_files_close(fd);
     if (ready == 0)
         return tc_error_set(err, TC_ELIMIT, "gnuplot did not end within %d s", GNUPLOT_TIMEOUT_MS / 1000);

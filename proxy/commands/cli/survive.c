@@ -33,7 +33,6 @@ void tc_command_survive(void)
         return; /* no memory for another process: the run itself tells */
     for (size_t i = 0; i < sizeof signals / sizeof *signals; i++)
         signal(signals[i], pass_signal);
-    while (waitpid(child, &status, 0) < 0 && errno == EINTR)
-        ;
+    (void)TEMP_FAILURE_RETRY(waitpid(child, &status, 0));
     _exit(WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
 }

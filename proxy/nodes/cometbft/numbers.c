@@ -106,9 +106,8 @@ bool tc_cometbft_integer(struct tc_slice text, uint64_t *value)
 uint16_t tc_cometbft_port(struct tc_slice text)
 {
     uint64_t port;
-    size_t at = text.len;
-    while (at > 0 && text.data[at - 1] != ':')
-        at--;
+    const uint8_t *colon = text.len > 0 ? memrchr(text.data, ':', text.len) : NULL;
+    const size_t at = colon ? (size_t)(colon + 1 - text.data) : 0;
     struct tc_slice digits = tc_slice_after(text, at);
     return at > 0 && read_digits(&digits, &port) > 0 && digits.len == 0 && port <= 65535 ? (uint16_t)port : 0;
 }

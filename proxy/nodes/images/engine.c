@@ -54,8 +54,7 @@ static bool await_success(pid_t pid, int timeout_ms)
             kill(pid, SIGKILL);
         close(ended.fd);
     }
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-        ;
+    (void)TEMP_FAILURE_RETRY(waitpid(pid, &status, 0));
     return status == 0;
 }
 
@@ -256,8 +255,7 @@ static bool start_remover(const char *tag, struct tc_image_built *image)
         char byte;
         setsid(); /* Ctrl-C must not reach it */
         close(ends[1]);
-        while (read(ends[0], &byte, 1) < 0 && errno == EINTR)
-            ;
+        (void)TEMP_FAILURE_RETRY(read(ends[0], &byte, 1));
         execute((const char *const[]){"docker", "rmi", "--no-prune", tag, NULL}, null, null);
     }
     close(ends[0]);

@@ -106,9 +106,7 @@ int tc_tool_start(const struct tc_words *words, const struct tc_tool_options *op
 static bool await_events(int fd, short events, int wait_ms)
 {
     struct pollfd wanted = {.fd = fd, .events = events};
-    int count;
-    while ((count = poll(&wanted, 1, wait_ms)) < 0 && errno == EINTR)
-        ;
+    const int count = (int)TEMP_FAILURE_RETRY(poll(&wanted, 1, wait_ms));
     return count == 1;
 }
 
@@ -170,8 +168,7 @@ bool tc_tool_end(struct tc_tool *tool, int wait_ms)
     close_input(tool);
     if (!await_exit(tool->pid, wait_ms))
         (void)kill(tool->pid, SIGKILL);
-    while (waitpid(tool->pid, &status, 0) < 0 && errno == EINTR)
-        ;
+    (void)TEMP_FAILURE_RETRY(waitpid(tool->pid, &status, 0));
     tc_files_close(tool->fd);
     close(tool->errors_fd);
     *tool = (struct tc_tool){0};

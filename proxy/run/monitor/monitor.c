@@ -78,8 +78,7 @@ static void await_agent(const struct tc_monitor *m)
     struct tc_monitor_shared *shared = m->shared;
     int status = 0;
     shared->has_ended = true;
-    while (waitpid(m->agent, &status, 0) < 0 && errno == EINTR)
-        continue;
+    (void)TEMP_FAILURE_RETRY(waitpid(m->agent, &status, 0));
     if (status != 0)
         fprintf(stderr, "turncoat: the process for --metrics and --on-finding ended early: %s\n",
                 WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "it could not start");

@@ -7,7 +7,6 @@
 #include <stdio.h>
 
 #define SIGNATURE_BYTES_MIN 16
-#define LOWER_CASE          0x20 /* the bit in which ASCII letters differ */
 #define DEPTH_MAX           5
 #define FIELDS_MAX          64 /* of a message, that are searched */
 #define ELEMENTS_MAX        4  /* of a list, that are searched; the others are taken to be alike */
@@ -27,18 +26,6 @@ void tc_undescribed_write_type(const struct tc_field_value *value, char name[sta
 
 /* ---- votes in any message ---- */
 
-static bool contains(const char *name, const char *word)
-{
-    for (; *name; name++) {
-        size_t i = 0;
-        while (word[i] && (name[i] | LOWER_CASE) == word[i])
-            i++;
-        if (!word[i])
-            return true;
-    }
-    return false;
-}
-
 static size_t count_votes(struct tc_fields fields, int depth, const char **name);
 
 /* A signature counts as one vote, and so does a message in a field that is named after votes. */
@@ -52,12 +39,12 @@ static size_t count_in_field(struct tc_fields fields, const char *field, int dep
         if (tc_fields_get(fields, field, i, &value) != 0)
             continue;
         if (!value.message.base) {
-            count += value.bytes.len >= SIGNATURE_BYTES_MIN && contains(field, "sig") &&
+            count += value.bytes.len >= SIGNATURE_BYTES_MIN && strcasestr(field, "sig") &&
                      (depth > 0 || tc_fields_repeated(fields, field));
             continue;
         }
         const size_t nested = depth < DEPTH_MAX ? count_votes(value.message, depth + 1, &inner) : 0;
-        count += nested > 0 ? nested : tc_fields_repeated(fields, field) && contains(field, "vote");
+        count += nested > 0 ? nested : tc_fields_repeated(fields, field) && strcasestr(field, "vote");
     }
     return count;
 }
@@ -152,7 +139,7 @@ struct search {
 static bool contains_any(const char *name, const char *const *words)
 {
     for (; words && *words; words++)
-        if (contains(name, *words))
+        if (strcasestr(name, *words))
             return true;
     return false;
 }
@@ -301,7 +288,7 @@ static size_t weigh_proof(const struct search *search, const char *field, const 
     const bool may_be_read = value->message.base && search->m->statement_count > 1; /* it may only wrap statements */
     if (!may_be_read && contains_any(field, proofs))
         return PROOF_VOTES_MIN;
-    return !value->message.base && (contains(field, "sig") || contains(field, "seal"));
+    return !value->message.base && (strcasestr(field, "sig") || strcasestr(field, "seal"));
 }
 
 bool tc_undescribed_name_proof(const struct tc_protocol *protocol, const struct tc_message *m,

@@ -6,19 +6,9 @@
 
 /* ---- text ---- */
 
-static uint8_t to_lower(uint8_t c)
-{
-    return c >= 'A' && c <= 'Z' ? (uint8_t)(c + 32) : c;
-}
-
 bool tc_http_is_word(struct tc_slice text, const char *word)
 {
-    if (text.len != strlen(word))
-        return false;
-    for (size_t i = 0; i < text.len; i++)
-        if (to_lower(text.data[i]) != (uint8_t)word[i])
-            return false;
-    return true;
+    return text.len == strlen(word) && (text.len == 0 || strncasecmp((const char *)text.data, word, text.len) == 0);
 }
 
 struct tc_slice tc_http_trim(struct tc_slice text)

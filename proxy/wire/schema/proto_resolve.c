@@ -38,18 +38,10 @@ static int make_index(struct tc_proto_reader *r, struct index *index)
 
 static const struct tc_proto_type *find_exact(const struct index *index, const char *name)
 {
-    size_t low = 0, high = index->count;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        const int order = strcmp(index->types[middle]->name, name);
-        if (order == 0)
-            return index->types[middle];
-        if (order < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return NULL;
+    const struct tc_proto_type wanted = {.name = name}, *key = &wanted;
+    const struct tc_proto_type *const *found =
+        bsearch(&key, index->types, index->count, sizeof *index->types, compare_types);
+    return found ? *found : NULL;
 }
 
 /* The type that `name` means inside `scope`; with a dot in front it is the full name. */

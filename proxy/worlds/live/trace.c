@@ -182,14 +182,8 @@ static void read_go_message(struct tc_trace *t, const char *line)
 /* The offset of `word` from `from` on; line.len: it is not there. */
 static size_t find_word(struct tc_slice line, size_t from, const char *word)
 {
-    const size_t len = strlen(word);
-    for (const uint8_t *at; from < line.len && (at = memchr(line.data + from, word[0], line.len - from));) {
-        from = (size_t)(at - line.data);
-        if (len <= line.len - from && memcmp(at, word, len) == 0)
-            return from;
-        from++;
-    }
-    return line.len;
+    const uint8_t *at = from < line.len ? memmem(line.data + from, line.len - from, word, strlen(word)) : NULL;
+    return at ? (size_t)(at - line.data) : line.len;
 }
 
 /* A panic that was caught and logged with its stack, in which newlines and tabs are escaped. */

@@ -368,11 +368,9 @@ static _Noreturn void run_janitor(const struct tc_warp_config *config, pid_t cal
     if (scheduler < 0)
         tc_warp_fail(TC_EIO, "cannot start a process: %s", strerror(errno));
     ends[1].fd = (int)syscall(SYS_pidfd_open, scheduler, 0);
-    while (poll(ends, COUNT(ends), -1) < 0 && errno == EINTR)
-        ;
+    (void)TEMP_FAILURE_RETRY(poll(ends, COUNT(ends), -1));
     kill(scheduler, SIGKILL);
-    while (waitpid(scheduler, NULL, 0) < 0 && errno == EINTR)
-        ;
+    (void)TEMP_FAILURE_RETRY(waitpid(scheduler, NULL, 0));
     tc_files_discard(tc_warp.shared->scratch);
     _exit(0);
 }
