@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proxy/base/bytes.h"
 #include "table.h"
 
 #define BLOCKS_MAX 4096
@@ -34,17 +35,10 @@ void tc_chain_free(struct tc_chain *chain)
     free(chain);
 }
 
-static uint64_t digest_key(const uint8_t *digest)
-{
-    uint64_t key;
-    memcpy(&key, digest, sizeof key);
-    return key;
-}
-
 /* If the first eight bytes of two digests are equal, only the first block is kept. */
 static struct tc_block *find_block(const struct tc_chain *chain, const uint8_t *digest)
 {
-    struct tc_block *block = tc_table_find(chain->blocks, digest_key(digest));
+    struct tc_block *block = tc_table_find(chain->blocks, tc_load_le(digest, 8));
     return block && memcmp(block->at.digest, digest, TC_VALUE_SIZE) == 0 ? block : NULL;
 }
 
@@ -88,7 +82,7 @@ void tc_chain_learn(struct tc_chain *chain, const struct tc_message *m)
         block->justify_view = view > block->justify_view ? view : block->justify_view;
         return;
     }
-    block = tc_table_put(chain->blocks, digest_key(s->value.bytes), &fresh);
+    block = tc_table_put(chain->blocks, tc_load_le(s->value.bytes, 8), &fresh);
     if (!fresh)
         return;
     block->at = (struct tc_point){.view = s->view, .sequence = s->sequence};

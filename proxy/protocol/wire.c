@@ -9,7 +9,7 @@ int64_t tc_wire_frame(struct tc_slice in)
 {
     if (in.len < TC_WIRE_LENGTH_SIZE)
         return TC_FRAME_PARTIAL;
-    uint32_t length = (uint32_t)in.data[0] << 24 | (uint32_t)in.data[1] << 16 | (uint32_t)in.data[2] << 8 | in.data[3];
+    uint32_t length = (uint32_t)tc_load_be(in.data, TC_WIRE_LENGTH_SIZE);
     if (length == 0 || length > TC_FRAME_MAX - TC_WIRE_LENGTH_SIZE)
         return TC_FRAME_MALFORMED;
     if (in.len - TC_WIRE_LENGTH_SIZE < length)
@@ -39,9 +39,7 @@ int tc_wire_pack(const Wire__Envelope *envelope, struct tc_arena *arena, struct 
     if (tc_fields_pack_behind(&envelope->base, TC_WIRE_LENGTH_SIZE, arena, frame) != 0 || frame->len > TC_FRAME_MAX)
         return TC_ELIMIT;
     uint8_t *bytes = (uint8_t *)(uintptr_t)frame->data;
-    const size_t length = frame->len - TC_WIRE_LENGTH_SIZE;
-    for (size_t i = 0; i < TC_WIRE_LENGTH_SIZE; i++)
-        bytes[i] = (uint8_t)(length >> (8 * (TC_WIRE_LENGTH_SIZE - 1 - i)));
+    tc_store_be(bytes, TC_WIRE_LENGTH_SIZE, frame->len - TC_WIRE_LENGTH_SIZE);
     return 0;
 }
 

@@ -14,10 +14,8 @@ void tc_verified_free(struct tc_verified *memory)
 static void compute_cache_key(const Wire__Envelope *envelope, uint8_t digest[static TC_VALUE_SIZE])
 {
     uint8_t head[8];
-    for (size_t i = 0; i < 4; i++) {
-        head[i] = (uint8_t)(envelope->sender >> (8 * i));
-        head[4 + i] = (uint8_t)((uint32_t)envelope->type >> (8 * i));
-    }
+    tc_store_le(head, 4, envelope->sender);
+    tc_store_le(head + 4, 4, (uint32_t)envelope->type);
     const struct tc_slice parts[3] = {
         {head, sizeof head}, tc_wire_slice(envelope->body), tc_wire_slice(envelope->signature)};
     tc_digest_parts(parts, 3, digest);

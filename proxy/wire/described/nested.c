@@ -21,8 +21,7 @@ static void add_bytes(struct sum *sum, uint8_t tag, struct tc_slice bytes)
 static void add_number(struct sum *sum, uint8_t tag, uint64_t number)
 {
     uint8_t bytes[8];
-    for (size_t i = 0; i < sizeof bytes; i++)
-        bytes[i] = (uint8_t)(number >> (8 * i));
+    tc_store_le(bytes, sizeof bytes, number);
     add_bytes(sum, tag, (struct tc_slice){bytes, sizeof bytes});
 }
 

@@ -1,5 +1,7 @@
 #include "body.h"
 
+#include "proxy/base/characters.h"
+
 #include <string.h>
 
 #define INFLATE_STEP ((size_t)16 << 10) /* bytes of output for which there is room at least */
@@ -25,8 +27,7 @@ size_t tc_http_read_number(struct tc_slice text, unsigned base, uint64_t *number
     size_t i = 0;
     *number = 0;
     for (; i < text.len; i++) {
-        const uint8_t c = to_lower(text.data[i]);
-        const unsigned digit = c >= '0' && c <= '9' ? c - 48u : c >= 'a' && c <= 'f' ? c - 87u : 99;
+        const unsigned digit = (unsigned)tc_hex_digit(text.data[i]);
         if (digit >= base)
             break;
         if (*number > UINT64_MAX / 32)

@@ -7,8 +7,7 @@
 
 static uint8_t *write_be(uint8_t *at, uint32_t value, size_t bytes)
 {
-    for (size_t i = 0; i < bytes; i++)
-        at[i] = (uint8_t)(value >> (8 * (bytes - 1 - i)));
+    tc_store_be(at, bytes, value);
     return at + bytes;
 }
 

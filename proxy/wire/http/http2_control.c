@@ -6,6 +6,7 @@
  *   | length | type | flags | stream | payload |      RFC 9113, 4.1; GOAWAY's payload begins with the last stream
  *   +--------+------+-------+--------+---------+ */
 #include "http2_parts.h"
+#include "proxy/base/bytes.h"
 
 #include <string.h>
 
@@ -19,15 +20,10 @@ static struct tc_slice take_bytes(struct tc_slice *from, size_t most)
     return taken;
 }
 
-static size_t get_length(const uint8_t *head)
-{
-    return (size_t)head[0] << 16 | (size_t)head[1] << 8 | head[2];
-}
-
 /* Malformed ones are left to nghttp2, which reports them. */
 static bool is_end_to_end(const uint8_t *head)
 {
-    const size_t len = get_length(head);
+    const size_t len = tc_load_be(head, 3);
     if (memcmp(head + 5, "\0\0\0", 4) != 0)
         return false;
     return head[3] == NGHTTP2_PING ? len == 8 : head[3] == NGHTTP2_GOAWAY && len >= 8 && len <= PAYLOAD_MAX;
@@ -73,8 +69,7 @@ static int pass_goaway(struct tc_transport *t, unsigned side, struct tc_bytes *f
         if (!t->has_goaway)
             t->goaway_id = (uint32_t)nghttp2_session_get_last_proc_stream_id(t->sessions[0]);
         t->has_goaway = true;
-        for (unsigned i = 0; i < 4; i++)
-            last[i] = (uint8_t)(t->goaway_id >> (24 - 8 * i));
+        tc_store_be(last, 4, (uint32_t)t->goaway_id);
     }
     return tc_bytes_append(&t->controls[!side], tc_bytes_slice(frame));
 }
@@ -84,14 +79,14 @@ static int read_frame(struct tc_transport *t, unsigned side, struct tc_slice *wi
 {
     struct tc_http2_end *end = &t->ends[side];
     struct tc_bytes *frame = &end->frame;
-    const size_t wanted = FRAME_HEAD + (frame->len < FRAME_HEAD ? 0 : get_length(frame->data));
+    const size_t wanted = FRAME_HEAD + (frame->len < FRAME_HEAD ? 0 : tc_load_be(frame->data, 3));
     if (tc_bytes_append(frame, take_bytes(wire, wanted - frame->len)))
         return TC_EMEMORY;
     if (frame->len < wanted || (wanted == FRAME_HEAD && is_end_to_end(frame->data)))
         return 0;
     int status;
     if (wanted == FRAME_HEAD) {
-        end->payload_left = get_length(frame->data);
+        end->payload_left = tc_load_be(frame->data, 3);
         t->has_target_sent |= side == 1 && frame->data[3] <= NGHTTP2_HEADERS;
         status = feed_session(t, side, tc_bytes_slice(frame));
     } else {

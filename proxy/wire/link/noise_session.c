@@ -2,6 +2,7 @@
 #include "noise_session.h"
 
 #include "libp2p.h"
+#include "proxy/base/bytes.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -53,8 +54,7 @@ static void take_nonce(struct tc_noise_cipher *cipher, uint8_t nonce[static 12])
 {
     const uint64_t count = cipher->nonce++;
     memset(nonce, 0, 4);
-    for (unsigned i = 0; i < 8; i++)
-        nonce[4 + i] = (uint8_t)(count >> 8 * i);
+    tc_store_le(nonce + 4, 8, count);
 }
 
 /* `out` has room for the result. */

@@ -11,6 +11,7 @@
 #include "yamux.h"
 
 #include "proxy/base/array.h"
+#include "proxy/base/bytes.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -26,10 +27,8 @@ static int write_head(struct tc_yamux *y, unsigned side, enum frame_type type, u
                       uint32_t length)
 {
     uint8_t head[TC_YAMUX_HEAD] = {0, (uint8_t)type, 0, (uint8_t)flags};
-    for (unsigned i = 0; i < 4; i++) {
-        head[7 - i] = (uint8_t)(stream >> 8 * i);
-        head[11 - i] = (uint8_t)(length >> 8 * i);
-    }
+    tc_store_be(head + 4, 4, stream);
+    tc_store_be(head + 8, 4, length);
     return tc_layer_down_bytes(&y->base, side, (struct tc_slice){head, sizeof head});
 }
 

@@ -1,5 +1,6 @@
 /* From bytes to messages. */
 #include "layout_parts.h"
+#include "proxy/base/bytes.h"
 
 #include <string.h>
 
@@ -143,8 +144,7 @@ static struct tc_slice read_wide(struct tc_layout_decoder *r)
         require(r, high, high > 0);
     } else {
         const uint64_t value = read_varint(r);
-        for (unsigned i = 0; i < 8; i++)
-            bytes[i] = (uint8_t)(value >> (8 * i));
+        tc_store_le(bytes, 8, value);
     }
     return (struct tc_slice){bytes, 16};
 }

@@ -1,6 +1,7 @@
 /* From messages to bytes. */
 #include "layout_parts.h"
 #include "output.h"
+#include "proxy/base/bytes.h"
 
 struct writer {
     const struct tc_layout_encoding *encoding;
@@ -105,11 +106,7 @@ static void put_length(struct writer *w, const struct tc_layout *layout, size_t 
 /* A u128 as bincode's varint. */
 static void put_wide(struct writer *w, const uint8_t *bytes)
 {
-    uint64_t low = 0, high = 0;
-    for (unsigned i = 0; i < 8; i++) {
-        low |= (uint64_t)bytes[i] << (8 * i);
-        high |= (uint64_t)bytes[8 + i] << (8 * i);
-    }
+    const uint64_t low = tc_load_le(bytes, 8), high = tc_load_le(bytes + 8, 8);
     if (high == 0) {
         put_varint(w, low);
         return;

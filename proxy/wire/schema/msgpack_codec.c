@@ -3,6 +3,7 @@
  * tell where they stand. */
 #include "msgpack_codec.h"
 #include "numeral.h"
+#include "proxy/base/bytes.h"
 #include "tree.h"
 
 #include <inttypes.h>
@@ -193,8 +194,7 @@ static bool put_in_format(struct tc_output *out, uint8_t first, uint64_t number,
     uint8_t bytes[9] = {first};
     if (size == 0 || (is_negative && !is_signed) || (is_negative ? ~number : number) >> (8 * size - 1) >> !is_signed)
         return false;
-    for (size_t i = 1; i <= size; i++)
-        bytes[i] = (uint8_t)(number >> 8 * (size - i));
+    tc_store_be(bytes + 1, size, number);
     tc_output_put(out, bytes, 1 + size);
     return true;
 }

@@ -9,6 +9,7 @@
  *   simple packet      4 length | bytes                 on interface 0, without a timestamp */
 #include "blocks.h"
 
+#include "proxy/base/bytes.h"
 #include "proxy/base/error.h"
 
 #include <pcap.h>
@@ -65,13 +66,12 @@ void tc_capture_blocks_free(struct tc_capture_blocks *b)
 
 static uint32_t u32(const struct tc_capture_blocks *b, const uint8_t *p)
 {
-    return b->big_endian ? (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3]
-                         : (uint32_t)p[3] << 24 | (uint32_t)p[2] << 16 | (uint32_t)p[1] << 8 | p[0];
+    return (uint32_t)(b->big_endian ? tc_load_be(p, 4) : tc_load_le(p, 4));
 }
 
 static uint32_t u16(const struct tc_capture_blocks *b, const uint8_t *p)
 {
-    return b->big_endian ? (uint32_t)p[0] << 8 | p[1] : (uint32_t)p[1] << 8 | p[0];
+    return (uint32_t)(b->big_endian ? tc_load_be(p, 2) : tc_load_le(p, 2));
 }
 
 static int report_damage(const char **damage, const char *why)
