@@ -186,13 +186,7 @@ void tc_buf_hex(struct tc_buf *t, struct tc_slice bytes)
 
 void tc_buf_count(struct tc_buf *t, uint64_t count)
 {
-    char digits[24];
-    int len = snprintf(digits, sizeof digits, "%llu", (unsigned long long)count);
-    for (int i = 0; i < len; i++) {
-        tc_buf_bytes(t, digits + i, 1);
-        if (i + 1 < len && (len - 1 - i) % 3 == 0)
-            tc_buf_add(t, ",");
-    }
+    tc_buf_add(t, tc_say_number(count).text);
 }
 
 static void three_digits(struct tc_buf *t, double value, const char *unit)

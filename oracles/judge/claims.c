@@ -214,14 +214,6 @@ bool tc_judge_needs_time(const struct tc_judge *judge, enum tc_run_phase phase, 
 
 /* ---- at the end ---- */
 
-static const struct subscriber *find_oracle(const struct tc_judge *judge, const char *name)
-{
-    for (size_t i = 0; i < judge->subscriber_count; i++)
-        if (strcmp(judge->subscribers[i].judgement.oracle->name, name) == 0)
-            return &judge->subscribers[i];
-    return NULL;
-}
-
 /* Opens the claim `run`, which is the first of the list. Returns the text to write its reason into. */
 static struct tc_text open_run(struct tc_judge *judge, const char *cause)
 {
@@ -464,7 +456,7 @@ static void add_required(struct tc_judge *judge)
 {
     char name[TC_NAME_MAX];
     for (const char *list = judge->config.require; tc_claim_take_name(&list, name);) {
-        const struct subscriber *subscriber = find_oracle(judge, name);
+        const struct subscriber *subscriber = tc_judge_find_subscriber(judge, name);
         const size_t count = judge->claim_count;
         if (subscriber)
             add_required_oracle(judge, name, subscriber);
@@ -488,7 +480,7 @@ static void add_asides(struct tc_judge *judge)
 
 static bool is_known_name(const struct tc_judge *judge, const char *name)
 {
-    bool is_known = find_oracle(judge, name);
+    bool is_known = tc_judge_find_subscriber(judge, name);
     for (size_t i = 0; tc_claim_names[i]; i++)
         is_known |= strcmp(tc_claim_names[i], name) == 0;
     for (size_t i = 0; i < judge->check_count; i++)

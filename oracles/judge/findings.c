@@ -97,11 +97,11 @@ static bool is_among_traitors(const struct tc_judge *judge, const struct tc_orac
            tc_judge_are_traitors(judge, &f->suspects, oracle->binds_wiped || f->binds_wiped);
 }
 
-static struct subscriber *find_subscriber(struct tc_judge *judge, const char *name)
+struct subscriber *tc_judge_find_subscriber(const struct tc_judge *judge, const char *name)
 {
     for (size_t i = 0; i < judge->subscriber_count; i++)
         if (strcmp(judge->subscribers[i].judgement.oracle->name, name) == 0)
-            return &judge->subscribers[i];
+            return (struct subscriber *)&judge->subscribers[i];
     return NULL;
 }
 
@@ -263,7 +263,7 @@ static bool is_waived_crash(struct tc_judge *judge, struct subscriber *subscribe
 void tc_judge_report(void *self, const struct tc_finding *finding)
 {
     struct tc_judge *judge = self;
-    struct subscriber *subscriber = find_subscriber(judge, finding->oracle);
+    struct subscriber *subscriber = tc_judge_find_subscriber(judge, finding->oracle);
     if (!subscriber || (subscriber->judgement.oracle->needs_links && (judge->spliced || judge->has_undecoded)))
         return;
     if (is_waived_crash(judge, subscriber, finding))

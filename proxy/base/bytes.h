@@ -18,6 +18,15 @@ static inline struct tc_slice tc_slice_after(struct tc_slice text, size_t len)
     return (struct tc_slice){text.data + len, text.len - len};
 }
 
+/* Removes the first `len` bytes from `rest`, or all if it has fewer, and returns them. */
+static inline struct tc_slice tc_slice_take(struct tc_slice *rest, size_t len)
+{
+    const struct tc_slice first = {rest->data, len < rest->len ? len : rest->len};
+    if (first.len > 0)
+        *rest = (struct tc_slice){rest->data + first.len, rest->len - first.len};
+    return first;
+}
+
 /* Without the blanks and control characters at its ends. */
 static inline struct tc_slice tc_slice_trim(struct tc_slice text)
 {

@@ -58,15 +58,6 @@ void tc_session_link_closed(void *self, struct tc_node_conn *conn, const char *w
 
 /* ---- operations ---- */
 
-static struct tc_observation make_observation(const struct tc_session *s, enum tc_observation_kind kind)
-{
-    struct tc_observation o = {.kind = kind, .node = s->id, .peer = TC_NODE_NONE, .text = ""};
-    o.client.timestamp = s->timestamp;
-    o.client.digest.state = TC_VALUE_BYTES;
-    memcpy(o.client.digest.bytes, s->request.digest, TC_VALUE_SIZE);
-    return o;
-}
-
 static void start_operation(struct tc_session *s, uint64_t now_ns)
 {
     struct tc_load_run *run = s->run;
@@ -87,7 +78,7 @@ static void start_operation(struct tc_session *s, uint64_t now_ns)
     s->timeout_ns =
         operation.is_unordered ? tc_operation_read_timeout_ns(&run->config.cluster, run->timeout_ns) : run->timeout_ns;
     s->retransmit_at_ns = now_ns + s->timeout_ns;
-    struct tc_observation requested = make_observation(s, TC_OBS_REQUESTED);
+    struct tc_observation requested = tc_operation_observe(TC_OBS_REQUESTED, s->id, s->timestamp, &s->request);
     requested.client.operation = s->request.operation;
     tc_node_output_observe(&run->output, &requested);
     const uint16_t first = operation.is_unordered ? get_reader(s) : get_primary(s);
@@ -100,7 +91,7 @@ static void start_operation(struct tc_session *s, uint64_t now_ns)
 static void finish_operation(struct tc_session *s, uint64_t now_ns, bool ok, struct tc_slice result)
 {
     struct tc_load_run *run = s->run;
-    struct tc_observation replied = make_observation(s, TC_OBS_REPLIED);
+    struct tc_observation replied = tc_operation_observe(TC_OBS_REPLIED, s->id, s->timestamp, &s->request);
     replied.client.result = result;
     replied.client.latency_ns = now_ns > s->due_ns ? now_ns - s->due_ns : 0;
     replied.client.ok = ok;
@@ -116,7 +107,7 @@ static void finish_operation(struct tc_session *s, uint64_t now_ns, bool ok, str
 /* Gives up an unordered get, and repeats it as an ordered one. */
 static void order_read(struct tc_session *s, uint64_t now_ns)
 {
-    struct tc_observation failed = make_observation(s, TC_OBS_REPLIED);
+    struct tc_observation failed = tc_operation_observe(TC_OBS_REPLIED, s->id, s->timestamp, &s->request);
     tc_node_output_observe(&s->run->output, &failed);
     s->memory.orders_read = true;
     start_operation(s, now_ns);
@@ -137,19 +128,6 @@ static void retransmit(struct tc_session *s, uint64_t now_ns)
 }
 
 /* ---- answers ---- */
-
-/* Updates the view to the highest one that f+1 replicas reached: at least one of them is correct. */
-static void update_view(struct tc_session *s)
-{
-    uint32_t n = s->run->config.cluster.n;
-    for (uint32_t i = 0; i < n; i++) {
-        uint32_t reached = 0;
-        for (uint32_t j = 0; j < n; j++)
-            reached += s->views[j] >= s->views[i];
-        if (reached > s->run->config.cluster.f && s->views[i] > s->view)
-            s->view = s->views[i];
-    }
-}
 
 static bool has_matching_answers(const struct tc_session *s, uint32_t replica)
 {
@@ -196,7 +174,7 @@ void tc_session_link_received(void *self, struct tc_node_conn *conn, struct tc_s
         return;
     }
     s->memory.last_answer = reply.replica;
-    update_view(s);
+    tc_operation_learn_view(&s->run->config.cluster, s->views, &s->view);
     finish_operation(s, tc_loop_refresh_ns(run->loop), true, reply.result);
 }
 

@@ -80,16 +80,6 @@ static void refuse(struct tc_node *node, struct tc_node_conn *conn, const char *
     tc_node_conn_close(conn);
 }
 
-/* Compares the hello's field `cluster`, if the protocol has one, to detect nodes with the wrong configuration. */
-static bool is_own_cluster(const struct tc_node *node, const struct tc_message *m)
-{
-    struct tc_field_value value;
-    const char *id = node->config.cluster.id;
-    if (m->statement_count == 0 || tc_fields_get(m->statements[0].fields, "cluster", 0, &value) < 0)
-        return true;
-    return value.bytes.len == strlen(id) && memcmp(value.bytes.data, id, value.bytes.len) == 0;
-}
-
 /* Identifies the peer by its first frame. */
 static void read_hello(struct tc_node *node, struct tc_node_conn *conn, struct tc_slice frame)
 {
@@ -106,7 +96,7 @@ static void read_hello(struct tc_node *node, struct tc_node_conn *conn, struct t
         refuse(node, conn, "its hello names no node of the cluster");
         return;
     }
-    if (!is_own_cluster(node, &m)) {
+    if (!tc_node_wire_is_own(&node->config.cluster, &m)) {
         refuse(node, conn, "its hello names another cluster");
         return;
     }

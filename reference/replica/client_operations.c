@@ -88,3 +88,24 @@ uint32_t tc_operation_answers_needed(const struct tc_protocol *protocol, const s
     const uint32_t given = memory->is_unordered ? cluster->read_quorum : cluster->write_quorum;
     return given ? given : tc_protocol_quorum(protocol, cluster);
 }
+
+struct tc_observation tc_operation_observe(enum tc_observation_kind kind, uint16_t client, uint64_t timestamp,
+                                           const struct tc_wire_request *request)
+{
+    struct tc_observation o = {.kind = kind, .node = client, .peer = TC_NODE_NONE, .text = ""};
+    o.client.timestamp = timestamp;
+    o.client.digest.state = TC_VALUE_BYTES;
+    memcpy(o.client.digest.bytes, request->digest, TC_VALUE_SIZE);
+    return o;
+}
+
+void tc_operation_learn_view(const struct tc_cluster *cluster, const uint64_t *views, uint64_t *view)
+{
+    for (uint32_t i = 0; i < cluster->n; i++) {
+        uint32_t reached = 0;
+        for (uint32_t j = 0; j < cluster->n; j++)
+            reached += views[j] >= views[i];
+        if (reached > cluster->f && views[i] > *view)
+            *view = views[i];
+    }
+}

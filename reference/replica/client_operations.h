@@ -37,4 +37,11 @@ uint64_t tc_operation_read_timeout_ns(const struct tc_cluster *cluster, uint64_t
 uint32_t tc_operation_answers_needed(const struct tc_protocol *protocol, const struct tc_cluster *cluster,
                                      const struct tc_operation_memory *memory);
 
+/* An observation of a client's request or of its reply. */
+struct tc_observation tc_operation_observe(enum tc_observation_kind kind, uint16_t client, uint64_t timestamp,
+                                           const struct tc_wire_request *request);
+
+/* Raises *view to the highest of `views` that f+1 replicas have reached: at least one of them is correct. */
+void tc_operation_learn_view(const struct tc_cluster *cluster, const uint64_t *views, uint64_t *view);
+
 #endif

@@ -56,3 +56,10 @@ static int read_reply(const struct tc_protocol_env *env, uint16_t client, uint64
 }
 
 const struct tc_node_wire tc_reference_client = {tc_wire_hello, make_request, read_reply};
+
+bool tc_node_wire_is_own(const struct tc_cluster *cluster, const struct tc_message *hello)
+{
+    struct tc_field_value value;
+    return hello->statement_count == 0 || tc_fields_get(hello->statements[0].fields, "cluster", 0, &value) < 0 ||
+           tc_slice_is(value.bytes, cluster->id);
+}

@@ -36,4 +36,7 @@ struct tc_node_wire {
 /* For protocols with the envelope of proxy/protocol/wire.proto. */
 extern const struct tc_node_wire tc_reference_client;
 
+/* Compares the hello's field `cluster`, if the protocol has one, to detect nodes with the wrong configuration. */
+bool tc_node_wire_is_own(const struct tc_cluster *cluster, const struct tc_message *hello);
+
 #endif

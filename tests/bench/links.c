@@ -2,6 +2,7 @@
  * same ciphers. Each message is a step of its own, so no two are sealed together. One thread, no sockets.
  *
  *   links [ROUNDS]       nanoseconds of CPU per message of both, and their ratio */
+#include "proxy/base/bytes.h"
 #include "proxy/wire/link/libp2p.h"
 #include "proxy/wire/link/noise_session.h"
 #include "proxy/wire/schema/compression.h"
@@ -51,7 +52,7 @@ static size_t forward_bytes(unsigned side, struct tc_slice wire)
 {
     require(rlpx_pair_feed(&pair, side, wire) == 0 && !pair.io.is_unread);
     for (struct tc_slice rest = tc_bytes_slice(&pair.io.frames[side]); rest.len > 0;)
-        require(tc_link_transport.send(pair.middle, !side, tc_libp2p_take(&rest, (size_t)tc_piece_frame(rest))) == 0);
+        require(tc_link_transport.send(pair.middle, !side, tc_slice_take(&rest, (size_t)tc_piece_frame(rest))) == 0);
     require(tc_link_transport.flush(pair.middle, &pair.io) == 0);
     const size_t len = pair.io.wire[!side].len;
     tc_bytes_free(&pair.io.frames[side]);

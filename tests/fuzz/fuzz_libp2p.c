@@ -1,5 +1,6 @@
 /* The layers of libp2p. The first byte says where the input begins, and sets options. Steps follow: a byte with the
  * side and the action, a length, and that many bytes. They are what a node sends, or what an attack does to a frame. */
+#include "proxy/base/bytes.h"
 #include "proxy/base/nodeset.h"
 #include "tests/lib/libp2p_pair.h"
 
@@ -15,7 +16,7 @@ static void attack_frame(struct libp2p_pair *p, unsigned side, enum action actio
     struct tc_bytes copy = {0};
     struct tc_piece piece;
     for (unsigned i = 0; i <= index && rest.len > 0; i++)
-        frame = tc_libp2p_take(&rest, (size_t)tc_piece_frame(rest));
+        frame = tc_slice_take(&rest, (size_t)tc_piece_frame(rest));
     if (tc_piece_read(frame, &piece))
         piece = (struct tc_piece){.flags = TC_PIECE_MESSAGE, .name = TC_LIBP2P_TEXT("built")};
     if (action == CHANGE)

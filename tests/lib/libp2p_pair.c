@@ -1,6 +1,7 @@
 /* Two nodes of libp2p around turncoat's transport. */
 #include "libp2p_pair.h"
 
+#include "proxy/base/bytes.h"
 #include "proxy/wire/link/identity.h"
 
 #include <stdio.h>
@@ -61,7 +62,7 @@ int libp2p_pair_send_wire(struct libp2p_pair *p, unsigned side, struct tc_slice 
 {
     int status = 0;
     while (status == 0 && bytes.len > 0) {
-        const struct tc_slice part = tc_libp2p_take(&bytes, p->is_per_byte ? 1 : SIZE_MAX);
+        const struct tc_slice part = tc_slice_take(&bytes, p->is_per_byte ? 1 : SIZE_MAX);
         status = tc_link_transport.receive(p->transport, side, part, &p->io, &p->err);
     }
     return status;
@@ -74,7 +75,7 @@ int libp2p_pair_send_plain(struct libp2p_pair *p, unsigned side, struct tc_slice
     do {
         const size_t start = wire.len;
         require_success(tc_bytes_append(&wire, TC_LIBP2P_TEXT("\0\0")));
-        require_success(tc_noise_write(&p->sessions[side], tc_libp2p_take(&bytes, most), &wire));
+        require_success(tc_noise_write(&p->sessions[side], tc_slice_take(&bytes, most), &wire));
         struct tc_writer w = tc_writer_into(wire.data + start, 2);
         tc_writer_u16(&w, (uint16_t)(wire.len - start - 2));
     } while (bytes.len > 0);

@@ -1,4 +1,5 @@
 /* libp2p before its streams: keys, Noise, and the negotiation of security and multiplexer. */
+#include "proxy/base/bytes.h"
 #include "proxy/wire/link/identity.h"
 #include "tests/lib/libp2p_pair.h"
 
@@ -44,7 +45,7 @@ static struct tc_slice read_hex(const char *hex)
 static void take_expected(struct tc_bytes *found, struct tc_slice expected)
 {
     assert_int_equal(found->len, expected.len);
-    assert_true(tc_libp2p_is_equal(tc_bytes_slice(found), expected));
+    assert_true(tc_slices_equal(tc_bytes_slice(found), expected));
     found->len = 0;
 }
 
@@ -62,7 +63,7 @@ static void keys_match_the_specification(void **state)
     for (size_t i = 0; i < 2; i++) {
         assert_int_equal(
             tc_identity_make(i ? TC_IDENTITY_SECP256K1 : TC_IDENTITY_ED25519, read_hex(secrets[i]).data, &own), 0);
-        assert_true(tc_libp2p_is_equal(tc_libp2p_write_key(&own, key), read_hex(keys[i])));
+        assert_true(tc_slices_equal(tc_libp2p_write_key(&own, key), read_hex(keys[i])));
         assert_true(tc_libp2p_read_key(read_hex(keys[i]), &shown));
         const struct tc_slice signature = tc_libp2p_sign(&own, TEXT("vote"), room);
         assert_true(tc_libp2p_verify(&shown, TEXT("vote"), signature));
@@ -195,7 +196,7 @@ static void offer_multiplexers(struct tc_slice extensions, bool is_forwarded)
         struct tc_slice rest = tc_bytes_slice(&pair.plain[side]);
         struct tc_libp2p_field key, signature;
         assert_true(tc_libp2p_take_field(&rest, &key) && tc_libp2p_take_field(&rest, &signature));
-        assert_true(tc_libp2p_is_equal(rest, is_forwarded ? extensions : TEXT("")));
+        assert_true(tc_slices_equal(rest, is_forwarded ? extensions : TEXT("")));
         pair.plain[side].len = 0;
     }
 }

@@ -1,4 +1,5 @@
 /* yamux and gossipsub under the actions of an attack. Node 0 sends, and the test stands for the engine. */
+#include "proxy/base/bytes.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/wire/link/gossipsub.h"
 #include "proxy/wire/schema/compression.h"
@@ -131,7 +132,7 @@ static struct tc_slice find_frame(size_t index)
 {
     struct tc_slice rest = tc_bytes_slice(&pair.io.frames[0]), frame = {0};
     for (size_t i = 0; i <= index; i++)
-        frame = tc_libp2p_take(&rest, (size_t)tc_piece_frame(rest));
+        frame = tc_slice_take(&rest, (size_t)tc_piece_frame(rest));
     return frame;
 }
 
@@ -165,7 +166,7 @@ static void drop_piece(size_t index)
     receive_frames();
 }
 
-#define assert_bytes(a, b)           assert_true(tc_libp2p_is_equal(a, b))
+#define assert_bytes(a, b)           assert_true(tc_slices_equal(a, b))
 #define assert_stream(stream, bytes) assert_bytes(tc_bytes_slice(&got[1][stream].data), TEXT(bytes))
 
 /* Delivers a published message, and returns its sequence number. A new signature must be node 0's. */
@@ -186,7 +187,7 @@ static uint64_t deliver_message(struct tc_piece piece)
             tc_bytes_append(&text, field.whole);
     }
     assert_bytes(message.fields[TC_PUBSUB_DATA], piece.payload);
-    if (!tc_libp2p_is_equal(message.fields[TC_PUBSUB_SIGNATURE], TEXT("signed"))) {
+    if (!tc_slices_equal(message.fields[TC_PUBSUB_SIGNATURE], TEXT("signed"))) {
         assert_bytes(message.fields[TC_PUBSUB_ORIGIN], write_peer(0));
         assert_true(tc_libp2p_verify(&pair.identities[0], tc_bytes_slice(&text), message.fields[TC_PUBSUB_SIGNATURE]));
     }

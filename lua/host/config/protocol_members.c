@@ -12,7 +12,7 @@ static int find_quorum(const struct tc_description *d, const char *name)
         if (strcmp(name, words[i]) == 0)
             return TC_QUORUM_VIEW_CHANGE + i;
     const int phase = tc_described_phase(d, name);
-    return phase > 0 && tc_protocol_has_phase(d, phase) ? phase : -1;
+    return phase > 0 && tc_described_has_phase(d, phase) ? phase : -1;
 }
 
 static void read_quorums(struct tc_reader *r, struct tc_protocol_file *file, int table)

@@ -61,14 +61,6 @@ void tc_protocol_phase_names(struct tc_reader *r, struct tc_protocol_file *file,
     lua_settop(r->L, list - 1);
 }
 
-bool tc_protocol_has_phase(const struct tc_description *d, int phase)
-{
-    for (uint32_t i = 1; i <= d->says_count; i++)
-        if ((int)d->rows[i].phase == phase)
-            return true;
-    return false;
-}
-
 void tc_protocol_phase_order(struct tc_reader *r, struct tc_protocol_file *file, const char *path, int list)
 {
     struct tc_description *d = &file->description;
@@ -76,7 +68,7 @@ void tc_protocol_phase_order(struct tc_reader *r, struct tc_protocol_file *file,
     for (size_t i = 0; i < count && !r->code; i++) {
         const bool is_text = lua_rawgeti(r->L, list, (lua_Integer)i + 1) == LUA_TSTRING;
         const int phase = is_text ? tc_described_phase(d, lua_tostring(r->L, -1)) : -1;
-        if (phase <= 0 || !tc_protocol_has_phase(d, phase))
+        if (phase <= 0 || !tc_described_has_phase(d, phase))
             tc_read_mistake(r, path, "phases that entries of `says` have", -1);
         else if (memchr(d->phase_order, phase, i))
             tc_read_fail(r, path, "%s: \"%s\" occurs twice in the list", path, lua_tostring(r->L, -1));

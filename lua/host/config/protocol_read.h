@@ -143,8 +143,6 @@ void tc_protocol_members(struct tc_reader *r, struct tc_protocol_file *file, int
 
 /* ---- protocol_phases.c ---- */
 
-/* Whether a row has the phase. */
-bool tc_protocol_has_phase(const struct tc_description *d, int phase);
 /* Makes the latest row one for each entry in `phases` of the table, if it has a `phase`. */
 void tc_protocol_variants(struct tc_reader *r, struct tc_protocol_file *file, int table);
 

@@ -1,5 +1,6 @@
 /* Converts the answers of a CometBFT node to observations, and counts what a node does not answer.
  * reference/manual/cometbft.md says how missing and wrong answers are handled. */
+#include "proxy/base/bytes.h"
 #include "proxy/base/notes.h"
 #include "rpc_internal.h"
 
@@ -21,11 +22,6 @@ static struct tc_observation make_observation(const struct tc_rpc *rpc, enum tc_
 static void report(const struct tc_rpc *rpc, const struct tc_observation *o)
 {
     rpc->report(rpc->report_self, o);
-}
-
-static bool is_same(const struct tc_value *a, const struct tc_value *b)
-{
-    return a->state == b->state && memcmp(a->bytes, b->bytes, sizeof a->bytes) == 0;
 }
 
 /* ---- /status and /net_info ---- */
@@ -87,7 +83,7 @@ static void compare_state(struct tc_rpc *rpc, uint64_t height, const struct tc_v
             todo->results = false;
     }
     if (!exists || rpc->answered_state.state != TC_VALUE_BYTES || rpc->answered_height + 1 != height ||
-        is_same(state, &rpc->answered_state))
+        tc_values_equal(state, &rpc->answered_state))
         return;
     struct tc_observation o = make_observation(rpc, TC_OBS_STABLE);
     o.stable.sequence = height - 1;
@@ -101,9 +97,9 @@ static void expect_members(struct tc_rpc *rpc, const json_t *header, struct tc_r
 {
     const struct tc_value now = tc_rpc_hash(tc_rpc_text(header, "validators_hash"));
     const struct tc_value next = tc_rpc_hash(tc_rpc_text(header, "next_validators_hash"));
-    const bool changes = next.state == TC_VALUE_BYTES && !is_same(&now, &next);
+    const bool changes = next.state == TC_VALUE_BYTES && !tc_values_equal(&now, &next);
     const struct tc_value *newest = changes ? &next : &now;
-    todo->members = !is_same(newest, &rpc->members_hash);
+    todo->members = !tc_values_equal(newest, &rpc->members_hash);
     todo->members_at = todo->height + changes;
     rpc->members_hash = *newest;
 }
@@ -117,7 +113,7 @@ static bool add_todo(struct tc_rpc *rpc, const json_t *header, uint64_t height, 
     expect_members(rpc, header, todo);
     tc_arena_reset(&rpc->arena);
     const struct tc_value hash = tc_rpc_header_hash(header, &rpc->arena);
-    if (!is_same(&hash, block)) {
+    if (!tc_values_equal(&hash, block)) {
         tc_rpc_count_loss(rpc, &rpc->left_out.false_words, height);
         return false;
     }
@@ -139,7 +135,7 @@ static void read_header(struct tc_rpc *rpc, const json_t *meta)
     o.executed.sequence = height;
     o.executed.value = rpc->last = block;
     if (height == rpc->height) {
-        if (before.state == TC_VALUE_BYTES && !is_same(&before, &block))
+        if (before.state == TC_VALUE_BYTES && !tc_values_equal(&before, &block))
             report(rpc, &o);
         return;
     }
@@ -247,7 +243,8 @@ static int read_block(struct tc_rpc *rpc, const json_t *result)
     tc_arena_reset(&rpc->arena);
     struct tc_value hash;
     const bool is_unchecked = tc_rpc_evidence_hash(list, &rpc->arena, &hash) == TC_EUNSUPPORTED;
-    const bool is_false = !is_unchecked && (hash.state != TC_VALUE_BYTES || !is_same(&hash, &todo->evidence_hash));
+    const bool is_false =
+        !is_unchecked && (hash.state != TC_VALUE_BYTES || !tc_values_equal(&hash, &todo->evidence_hash));
     if (is_unchecked || is_false)
         tc_rpc_count_loss(rpc, is_false ? &rpc->left_out.false_words : &rpc->left_out.unchecked, todo->height);
     for (size_t i = 0; !is_false && i < json_array_size(list) && i < TC_RPC_EVIDENCE_MAX; i++)
@@ -272,7 +269,7 @@ static int read_results(struct tc_rpc *rpc, const json_t *result)
         rpc->answered_height = todo->height;
         rpc->answered_state = o.stable.state;
     }
-    if (todo->state.state == TC_VALUE_BYTES && !is_same(&todo->state, &o.stable.state)) {
+    if (todo->state.state == TC_VALUE_BYTES && !tc_values_equal(&todo->state, &o.stable.state)) {
         o.stable.state = todo->state;
         report(rpc, &o);
     }

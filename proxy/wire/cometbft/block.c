@@ -1,6 +1,7 @@
 #include "block.h"
 
 #include "proxy/base/cursor.h"
+#include "proxy/protocol/wire.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -80,7 +81,7 @@ static bool climb_proof(const Cometbft__Proof *proof, size_t index, size_t total
     if (aunts == 0 ||
         !climb_proof(proof, is_left ? index : index - split, is_left ? split : total - split, aunts - 1, root))
         return false;
-    const struct tc_slice own = {root, 32}, aunt = tc_cometbft_slice(proof->aunts[aunts - 1]);
+    const struct tc_slice own = {root, 32}, aunt = tc_wire_slice(proof->aunts[aunts - 1]);
     hash_node(1, is_left ? own : aunt, is_left ? aunt : own, root);
     return true;
 }
@@ -102,7 +103,7 @@ static struct tc_slice encode_bytes(ProtobufCBinaryData value, struct tc_arena *
     struct tc_writer w = tc_writer_into(at, value.len + 11);
     tc_writer_u8(&w, 1 << 3 | 2);
     tc_writer_varint(&w, value.len);
-    tc_writer_slice(&w, tc_cometbft_slice(value));
+    tc_writer_slice(&w, tc_wire_slice(value));
     return tc_writer_bytes(&w);
 }
 

@@ -19,6 +19,7 @@
 #include "proxy/base/cursor.h"
 #include "proxy/base/random.h"
 #include "proxy/protocol/auditor.h"
+#include "proxy/protocol/wire.h"
 #include "proxy/wire/link/mconnection.h"
 
 #include <stdio.h>
@@ -69,7 +70,7 @@ static void read_signed(struct tc_statement *s, int64_t height, int32_t round, c
     }
     const uint64_t slot = tc_random_mix(tc_random_mix(s->type + UINT64_C(1), s->sequence), s->view);
     s->slot = slot ? slot : 1;
-    s->signature = tc_cometbft_slice(signature);
+    s->signature = tc_wire_slice(signature);
 }
 
 /* Most consensus messages have fields for height and round, which the table names. */
@@ -158,7 +159,7 @@ static void read_part(const Cometbft__Part *part, struct tc_arena *arena, struct
     ProtobufCMessage *list = NULL, *head = NULL;
     if (!part || part->index != 0 || !part->proof || part->proof->total != 1)
         return;
-    struct tc_cursor c = tc_cursor_over(tc_cometbft_slice(part->bytes));
+    struct tc_cursor c = tc_cursor_over(tc_wire_slice(part->bytes));
     while (tc_cursor_ok(&c) && tc_cursor_left(&c) > 0) {
         const uint64_t tag = tc_cursor_varint(&c), len = tc_cursor_varint(&c);
         if ((tag & 7) != 2)

@@ -83,11 +83,6 @@ static inline bool tc_cometbft_is(const struct tc_statement *s, const ProtobufCM
     return s->fields.base && s->fields.descriptor == descriptor;
 }
 
-static inline struct tc_slice tc_cometbft_slice(ProtobufCBinaryData data)
-{
-    return (struct tc_slice){data.data, data.len};
-}
-
 extern const struct tc_editor tc_cometbft_editor;
 
 /* Members of that editor. The message that holds a block is a block-response. */

@@ -3,6 +3,7 @@
 #include "keys.h"
 #include "protocol_parts.h"
 #include "proxy/base/cursor.h"
+#include "proxy/protocol/wire.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -47,10 +48,10 @@ static void put_block_id(struct tc_writer *w, unsigned field, const Cometbft__Bl
         tc_writer_varint(&header, parts->total);
     }
     if (parts && parts->hash.len > 0)
-        put_bytes(&header, 2, tc_cometbft_slice(parts->hash));
+        put_bytes(&header, 2, tc_wire_slice(parts->hash));
     struct tc_writer whole = tc_writer_into(id_bytes, sizeof id_bytes);
     if (id->hash.len > 0)
-        put_bytes(&whole, 1, tc_cometbft_slice(id->hash));
+        put_bytes(&whole, 1, tc_wire_slice(id->hash));
     put_bytes(&whole, 2, tc_writer_bytes(&header));
     if (!tc_writer_ok(&header) || !tc_writer_ok(&whole))
         w->_failed = true;
@@ -139,7 +140,7 @@ static int encode_extension(const Cometbft__Vote *vote, const char *chain_id, st
         return TC_ELIMIT;
     struct tc_writer w = tc_writer_into(memory, room);
     if (vote->extension.len > 0)
-        put_bytes(&w, 1, tc_cometbft_slice(vote->extension));
+        put_bytes(&w, 1, tc_wire_slice(vote->extension));
     put_fixed(&w, TAG_HEIGHT, vote->height);
     put_fixed(&w, TAG_ROUND, vote->round);
     put_chain(&w, 4, chain_id);

@@ -4,6 +4,7 @@
 
 #include "block.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/protocol/wire.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -55,7 +56,7 @@ static bool read_gossip(const struct tc_statement *s, size_t index, struct tc_tr
     const Cometbft__Txs *txs = s->fields.base;
     if (!tc_cometbft_is(s, &cometbft__txs__descriptor) || index >= txs->n_txs)
         return false;
-    *out = tc_cometbft_name_transaction(tc_cometbft_slice(txs->txs[index]));
+    *out = tc_cometbft_name_transaction(tc_wire_slice(txs->txs[index]));
     return true;
 }
 
@@ -109,7 +110,7 @@ static void list_transactions(struct tc_blocks *blocks, struct block *block, str
     if (!list)
         return;
     for (size_t i = 0; i < count; i++) {
-        list[i] = tc_cometbft_name_transaction(tc_cometbft_slice(whole->data->txs[i]));
+        list[i] = tc_cometbft_name_transaction(tc_wire_slice(whole->data->txs[i]));
         leaves[i] = (struct tc_slice){list[i].hash.bytes, TC_VALUE_SIZE};
     }
     tc_cometbft_merkle_root(leaves, count, root);
@@ -146,7 +147,7 @@ static struct block *find_block(struct tc_blocks *blocks, uint64_t height, const
 
 static void add_part(struct tc_blocks *blocks, struct block *block, const Cometbft__Part *part)
 {
-    const struct tc_slice bytes = tc_cometbft_slice(part->bytes);
+    const struct tc_slice bytes = tc_wire_slice(part->bytes);
     const uint64_t bit = UINT64_C(1) << part->index % 64;
     const size_t len_min = part->index + 1 < block->total ? TC_BLOCK_PART_SIZE : 1;
     uint8_t leaf[32];

@@ -257,10 +257,10 @@ void tc_described_set_capabilities(struct tc_protocol *protocol)
     protocol->may_repeat_decisions = true;
 }
 
-static bool has_phase(const struct tc_description *d, enum tc_phase phase)
+bool tc_described_has_phase(const struct tc_description *d, int phase)
 {
     for (uint32_t row = 1; row <= d->says_count; row++)
-        if (d->rows[row].phase == phase)
+        if ((int)d->rows[row].phase == phase)
             return true;
     return false;
 }
@@ -270,9 +270,9 @@ static void add_phase_words(struct tc_protocol *base, const struct tc_descriptio
 {
     if (!d->rules || d->rules->first == d->rules->last)
         return;
-    if (!has_phase(d, TC_PHASE_PREPARE))
+    if (!tc_described_has_phase(d, TC_PHASE_PREPARE))
         base->prepare_word = d->rules->votes[d->rules->first].name;
-    if (!has_phase(d, TC_PHASE_COMMIT))
+    if (!tc_described_has_phase(d, TC_PHASE_COMMIT))
         base->commit_word = d->rules->votes[d->rules->last].name;
 }
 

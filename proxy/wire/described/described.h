@@ -521,6 +521,7 @@ const char *tc_described_cannot_vote(const struct tc_description *d);
 /* The phase with this name, common or the file's own; -1: there is none. A row has one phase: an entry of `says` that
  * reads its phase from a field is several rows with the same key. */
 int tc_described_phase(const struct tc_description *d, const char *name);
+bool tc_described_has_phase(const struct tc_description *d, int phase); /* whether a type of message has it */
 
 /* Whether a row of this kind has a view or a sequence number. */
 bool tc_described_has_slots(const struct tc_description *d, enum tc_kind kind);

@@ -13,13 +13,6 @@
 #define FRAME_HEAD  9
 #define PAYLOAD_MAX 16384 /* bytes: the default of SETTINGS_MAX_FRAME_SIZE */
 
-static struct tc_slice take_bytes(struct tc_slice *from, size_t most)
-{
-    const struct tc_slice taken = {from->data, from->len < most ? from->len : most};
-    *from = (struct tc_slice){from->data + taken.len, from->len - taken.len};
-    return taken;
-}
-
 /* Malformed ones are left to nghttp2, which reports them. */
 static bool is_end_to_end(const uint8_t *head)
 {
@@ -80,7 +73,7 @@ static int read_frame(struct tc_transport *t, unsigned side, struct tc_slice *wi
     struct tc_http2_end *end = &t->ends[side];
     struct tc_bytes *frame = &end->frame;
     const size_t wanted = FRAME_HEAD + (frame->len < FRAME_HEAD ? 0 : tc_load_be(frame->data, 3));
-    if (tc_bytes_append(frame, take_bytes(wire, wanted - frame->len)))
+    if (tc_bytes_append(frame, tc_slice_take(wire, wanted - frame->len)))
         return TC_EMEMORY;
     if (frame->len < wanted || (wanted == FRAME_HEAD && is_end_to_end(frame->data)))
         return 0;
@@ -107,7 +100,7 @@ int tc_http2_read(struct tc_transport *t, unsigned side, struct tc_slice wire)
             status = read_frame(t, side, &wire);
             continue;
         }
-        const struct tc_slice part = take_bytes(&wire, end->payload_left);
+        const struct tc_slice part = tc_slice_take(&wire, end->payload_left);
         end->payload_left -= part.len;
         status = feed_session(t, side, part);
     }

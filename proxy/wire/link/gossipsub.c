@@ -10,6 +10,8 @@
  *   other fields, or a malformed RPC       "gossipsub/other" */
 #include "gossipsub.h"
 
+#include "proxy/base/bytes.h"
+
 #include <stdlib.h>
 
 enum { CONTROL_APART = 0, CONTROL_IHAVE = 1, CONTROL_IWANT = 2, CONTROL_IDONTWANT = 5, CONTROL_KINDS };
@@ -119,7 +121,7 @@ static int send_piece(struct tc_layer *l, unsigned side, const struct tc_piece *
         return tc_layer_down(l, side, piece);
     if (piece->flags & TC_PIECE_MESSAGE)
         status = tc_gossipsub_send_message((struct tc_gossipsub *)l, side, piece);
-    else if (tc_libp2p_is_equal(piece->name, TC_GOSSIPSUB_OTHER))
+    else if (tc_slices_equal(piece->name, TC_GOSSIPSUB_OTHER))
         status = tc_yamux_send_record(l->lower, side, piece->stream, &piece->payload, 1);
     else if (tc_libp2p_has_prefix(piece->name, TC_LIBP2P_TEXT("gossipsub/")))
         status = send_control(l, side, piece->stream, TC_LIBP2P_TEXT(""), piece->payload);

@@ -8,6 +8,7 @@
  *   by content     SHA-256 of the data, or its first 20 bytes. Other functions are not recognised. */
 #include "gossipsub.h"
 
+#include "proxy/base/bytes.h"
 #include "proxy/base/random.h"
 
 #include <inttypes.h>
@@ -32,7 +33,7 @@ static void write_prefixes(struct tc_slice peer, struct prefixes *out)
 {
     out->forms[FORM_GO] = peer;
     out->forms[FORM_RUST] = tc_libp2p_write_base58(peer, out->base58);
-    tc_libp2p_take(&peer, 2);
+    tc_slice_take(&peer, 2);
     out->forms[FORM_JS] = peer;
 }
 

@@ -5,6 +5,7 @@
  * the content, and the number of earlier copies on the link, so it is the same on all links. */
 #include "gossipsub.h"
 
+#include "proxy/base/bytes.h"
 #include "proxy/base/random.h"
 
 #include <stdlib.h>
@@ -55,15 +56,15 @@ static uint64_t hash_content(const struct tc_piece *piece)
 
 static uint64_t compute_digest(uint64_t content, struct tc_slice envelope)
 {
-    tc_libp2p_take(&envelope, offsetof(struct stamp, link));
+    tc_slice_take(&envelope, offsetof(struct stamp, link));
     return tc_random_fold_bytes(content, envelope);
 }
 
 static bool is_origin(const struct tc_gossipsub *g, unsigned side, const struct tc_pubsub_message *message)
 {
     uint8_t peer[TC_LIBP2P_PEER_MAX];
-    return tc_libp2p_is_equal(message->fields[TC_PUBSUB_ORIGIN],
-                              tc_libp2p_write_peer(tc_layer_identity(&g->base, side), peer));
+    return tc_slices_equal(message->fields[TC_PUBSUB_ORIGIN],
+                           tc_libp2p_write_peer(tc_layer_identity(&g->base, side), peer));
 }
 
 static uint64_t mark_seqno(uint64_t seqno)
@@ -97,8 +98,8 @@ int tc_gossipsub_receive_message(struct tc_gossipsub *g, unsigned from, uint32_t
     g->has_policy = true;
     g->policy = list_fields(&message);
 
-    const struct tc_slice before = tc_libp2p_take(&after, data.data ? (size_t)(data.data - after.data) : 0);
-    tc_libp2p_take(&after, data.len);
+    const struct tc_slice before = tc_slice_take(&after, data.data ? (size_t)(data.data - after.data) : 0);
+    tc_slice_take(&after, data.len);
     struct stamp stamp = {.link = identify_link(g, from), .serial = ++g->received[from], .gap = (uint32_t)before.len};
     struct tc_bytes *envelope = &g->scratch[0];
     envelope->len = 0;
@@ -119,10 +120,10 @@ int tc_gossipsub_receive_message(struct tc_gossipsub *g, unsigned from, uint32_t
 static struct stamp open_envelope(struct tc_slice envelope, struct tc_slice *before, struct tc_slice *after)
 {
     struct stamp stamp = {0};
-    const struct tc_slice first = tc_libp2p_take(&envelope, sizeof stamp);
+    const struct tc_slice first = tc_slice_take(&envelope, sizeof stamp);
     if (first.len == sizeof stamp)
         memcpy(&stamp, first.data, sizeof stamp);
-    *before = tc_libp2p_take(&envelope, stamp.gap);
+    *before = tc_slice_take(&envelope, stamp.gap);
     *after = envelope;
     return stamp;
 }
@@ -155,7 +156,7 @@ static int write_message(struct tc_gossipsub *g, unsigned side, uint32_t stream,
         has_room = tc_libp2p_append_field(&out, field, message.fields[field]);
     }
     struct tc_slice body = tc_bytes_slice(&out);
-    tc_libp2p_take(&body, SIGNED_PREFIX.len);
+    tc_slice_take(&body, SIGNED_PREFIX.len);
     const struct tc_slice parts[] = {tc_libp2p_write_head(TC_RPC_PUBLISH, body.len, head), body};
     return has_room ? tc_yamux_send_record(g->base.lower, side, stream, parts, 2) : TC_EMEMORY;
 }

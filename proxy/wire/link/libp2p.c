@@ -1,6 +1,7 @@
 /* The encodings and keys that the layers of libp2p share. */
 #include "libp2p.h"
 
+#include "proxy/base/bytes.h"
 #include "proxy/protocol/fields_read.h"
 #include "proxy/protocol/protocol.h"
 #include "proxy/wire/keys/secp256k1.h"
@@ -74,7 +75,7 @@ bool tc_libp2p_take_field(struct tc_slice *rest, struct tc_libp2p_field *field)
     field->value = (struct tc_slice){NULL, 0};
     at = has_length ? read_bytes(at, end, &field->value) : skip_number(at, end, tag & 7);
     if (at)
-        field->whole = tc_libp2p_take(rest, (size_t)(at - rest->data));
+        field->whole = tc_slice_take(rest, (size_t)(at - rest->data));
     return at != NULL;
 }
 
@@ -93,11 +94,11 @@ bool tc_libp2p_append_field(struct tc_bytes *out, unsigned number, struct tc_sli
 
 bool tc_libp2p_read_key(struct tc_slice encoded, struct tc_identity *out)
 {
-    const struct tc_slice head = tc_libp2p_take(&encoded, ED25519_HEAD.len);
+    const struct tc_slice head = tc_slice_take(&encoded, ED25519_HEAD.len);
     *out = (struct tc_identity){.public_len = encoded.len};
-    if (tc_libp2p_is_equal(head, ED25519_HEAD) && encoded.len == crypto_sign_PUBLICKEYBYTES)
+    if (tc_slices_equal(head, ED25519_HEAD) && encoded.len == crypto_sign_PUBLICKEYBYTES)
         out->kind = TC_IDENTITY_ED25519;
-    else if (tc_libp2p_is_equal(head, SECP256K1_HEAD) && encoded.len == TC_SECP256K1_COMPRESSED_SIZE)
+    else if (tc_slices_equal(head, SECP256K1_HEAD) && encoded.len == TC_SECP256K1_COMPRESSED_SIZE)
         out->kind = TC_IDENTITY_SECP256K1;
     else
         return false;

@@ -22,23 +22,9 @@ static inline bool tc_libp2p_has_prefix(struct tc_slice bytes, struct tc_slice p
     return prefix.len == 0 || (bytes.len >= prefix.len && memcmp(bytes.data, prefix.data, prefix.len) == 0);
 }
 
-static inline bool tc_libp2p_is_equal(struct tc_slice a, struct tc_slice b)
-{
-    return a.len == b.len && tc_libp2p_has_prefix(a, b);
-}
-
 static inline struct tc_slice tc_libp2p_wrap_text(const char *text)
 {
     return (struct tc_slice){(const uint8_t *)text, text ? strlen(text) : 0};
-}
-
-/* Removes the first `len` bytes from `rest`, or all if it has fewer, and returns them. */
-static inline struct tc_slice tc_libp2p_take(struct tc_slice *rest, size_t len)
-{
-    const struct tc_slice first = {rest->data, len < rest->len ? len : rest->len};
-    if (first.len > 0)
-        *rest = (struct tc_slice){rest->data + first.len, rest->len - first.len};
-    return first;
 }
 
 /* These three return the bytes that their subject takes at the start of `in`, TC_FRAME_PARTIAL or TC_FRAME_MALFORMED.

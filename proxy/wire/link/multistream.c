@@ -7,6 +7,7 @@
  * connection passes unread. */
 #include "libp2p.h"
 
+#include "proxy/base/bytes.h"
 #include "proxy/protocol/protocol.h"
 
 #define KEPT_MAX       ((size_t)4 << 20) /* bytes that a side may send before the negotiation has ended */
@@ -44,7 +45,7 @@ static int forward_kept(struct multistream *m, unsigned side, size_t len)
 
 static void remember_name(struct multistream *m, struct tc_slice line)
 {
-    const struct tc_slice name = tc_libp2p_take(&line, sizeof m->other - 1);
+    const struct tc_slice name = tc_slice_take(&line, sizeof m->other - 1);
     for (size_t i = 0; i < name.len; i++)
         m->other[i] = (char)(name.data[i] >= ' ' && name.data[i] <= '~' ? name.data[i] : '?');
     m->other[name.len] = '\0';
@@ -78,7 +79,7 @@ static int forward_header(struct multistream *m, unsigned side)
 static int follow_line(struct multistream *m, struct tc_slice line, size_t size)
 {
     const struct tc_slice wanted = tc_libp2p_wrap_text(m->base.upper->class->protocol);
-    const bool is_wanted = tc_libp2p_is_equal(line, wanted);
+    const bool is_wanted = tc_slices_equal(line, wanted);
     switch (m->stage) {
     case AWAITING_PROPOSAL:
         m->stage = AWAITING_ANSWER;
@@ -90,12 +91,12 @@ static int follow_line(struct multistream *m, struct tc_slice line, size_t size)
     case STEERING:
         if (is_wanted)
             m->stage = OPEN;
-        else if (!tc_libp2p_is_equal(line, TC_LIBP2P_TEXT("/libp2p/simultaneous-connect")))
+        else if (!tc_slices_equal(line, TC_LIBP2P_TEXT("/libp2p/simultaneous-connect")))
             remember_name(m, line);
         tc_bytes_drop(&m->kept[DIALLER], size);
         return write_line(&m->base, DIALLER, is_wanted ? wanted : DECLINED);
     default:
-        if (!tc_libp2p_is_equal(line, DECLINED)) {
+        if (!tc_slices_equal(line, DECLINED)) {
             remember_name(m, line);
             m->stage = UNREAD;
         }

@@ -8,6 +8,7 @@
  * The static keys are turncoat's own, since only the identity key is known to peers. */
 #include "libp2p.h"
 #include "noise_session.h"
+#include "proxy/base/bytes.h"
 
 #include <sodium.h>
 
@@ -84,7 +85,7 @@ static bool has_other_multiplexer(const struct tc_layer *l, struct tc_slice exte
     const char *wanted = is_negotiated ? l->upper->upper->class->protocol : NULL;
     struct tc_libp2p_field field;
     while (wanted && tc_libp2p_take_field(&extensions, &field))
-        if (field.number == EXTENSION_MULTIPLEXER && !tc_libp2p_is_equal(field.value, tc_libp2p_wrap_text(wanted)))
+        if (field.number == EXTENSION_MULTIPLEXER && !tc_slices_equal(field.value, tc_libp2p_wrap_text(wanted)))
             return true;
     return false;
 }
@@ -133,7 +134,7 @@ static int receive_message(struct noise *n, unsigned side, struct tc_slice messa
 {
     const unsigned step = n->sessions[side].step;
     n->plain.len = 0;
-    tc_libp2p_take(&message, LENGTH_SIZE);
+    tc_slice_take(&message, LENGTH_SIZE);
     int status = tc_noise_read(&n->sessions[side], message, &n->plain);
     if (status == TC_EMALFORMED && step == 1 && side == 1)
         return tc_error_set(n->base.err, TC_EUNSUPPORTED,
@@ -163,11 +164,11 @@ static int receive_bytes(struct tc_layer *l, unsigned side, const struct tc_piec
     int status = 0;
     while (status == 0 && rest.len > 0) {
         if (partial->len == 0 && rest.len >= measure_message(rest)) {
-            status = receive_message(n, side, tc_libp2p_take(&rest, measure_message(rest)));
+            status = receive_message(n, side, tc_slice_take(&rest, measure_message(rest)));
             continue;
         }
         const size_t missing = measure_message(tc_bytes_slice(partial)) - partial->len;
-        status = tc_bytes_append(partial, tc_libp2p_take(&rest, missing));
+        status = tc_bytes_append(partial, tc_slice_take(&rest, missing));
         if (status == 0 && partial->len == measure_message(tc_bytes_slice(partial))) {
             status = receive_message(n, side, tc_bytes_slice(partial));
             partial->len = 0;
@@ -190,7 +191,7 @@ static int seal_queues(struct tc_layer *l)
         if (queued->len == 0)
             continue;
         for (struct tc_slice rest = tc_bytes_slice(queued); status == 0 && rest.len > 0;)
-            status = write_message(n, side, tc_libp2p_take(&rest, PLAIN_MAX));
+            status = write_message(n, side, tc_slice_take(&rest, PLAIN_MAX));
         queued->len = 0;
         tc_bytes_shrink(queued, QUEUE_KEPT);
     }

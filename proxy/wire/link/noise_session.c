@@ -101,7 +101,7 @@ static bool read_part(struct tc_noise_session *s, struct tc_slice part, uint8_t 
 static bool read_key(struct tc_noise_session *s, enum tc_noise_key key, struct tc_slice *rest)
 {
     const size_t size = TC_NOISE_KEY_SIZE + (s->_has_key ? TC_NOISE_TAG_SIZE : 0);
-    return rest->len >= size && read_part(s, tc_libp2p_take(rest, size), s->remote[key]);
+    return rest->len >= size && read_part(s, tc_slice_take(rest, size), s->remote[key]);
 }
 
 static bool is_own_turn(const struct tc_noise_session *s)

@@ -1,5 +1,7 @@
 #include "rlpx_frame.h"
 
+#include "proxy/base/bytes.h"
+
 #include <assert.h>
 #include <openssl/evp.h>
 #include <sodium.h>
@@ -64,17 +66,10 @@ static size_t pad_length(size_t len)
     return (len + BLOCK - 1) / BLOCK * BLOCK;
 }
 
-static struct tc_slice take_bytes(struct tc_slice *in, size_t len_max)
-{
-    const struct tc_slice part = {in->data, in->len < len_max ? in->len : len_max};
-    *in = (struct tc_slice){in->data + part.len, in->len - part.len};
-    return part;
-}
-
 /* True once the field has all of its `size` bytes. */
 static bool fill_field(uint8_t *field, size_t *len, size_t size, struct tc_slice *in)
 {
-    const struct tc_slice part = take_bytes(in, size - *len);
+    const struct tc_slice part = tc_slice_take(in, size - *len);
     memcpy(field + *len, part.data, part.len);
     *len += part.len;
     return *len == size;
@@ -96,7 +91,7 @@ int tc_rlpx_open_frame(struct tc_rlpx_direction *d, struct tc_slice *in, struct 
         apply_cipher(d->cipher, d->head, BLOCK, d->head);
         d->length = (size_t)d->head[0] << 16 | (size_t)d->head[1] << 8 | d->head[2];
     }
-    const struct tc_slice part = take_bytes(in, pad_length(d->length) - d->body.len);
+    const struct tc_slice part = tc_slice_take(in, pad_length(d->length) - d->body.len);
     if (part.len > 0) {
         uint8_t *plain = tc_bytes_reserve(&d->body, part.len);
         if (!plain)

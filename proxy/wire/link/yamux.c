@@ -143,7 +143,7 @@ static int continue_frame(struct tc_yamux *y, unsigned side, struct tc_slice *re
 {
     struct tc_yamux_side *in = &y->sides[side];
     struct tc_yamux_stream *s = in->head[1] <= TYPE_WINDOW ? tc_yamux_find_stream(y, in->stream) : NULL;
-    const struct tc_slice data = tc_libp2p_take(rest, in->left);
+    const struct tc_slice data = tc_slice_take(rest, in->left);
     in->left -= (uint32_t)data.len;
     if (in->left == 0)
         in->head_len = 0;
@@ -165,7 +165,7 @@ static int receive_bytes(struct tc_layer *l, unsigned side, const struct tc_piec
     int status = 0;
     while (status == 0 && rest.len > 0) {
         if (in->head_len < TC_YAMUX_HEAD) {
-            const struct tc_slice more = tc_libp2p_take(&rest, TC_YAMUX_HEAD - in->head_len);
+            const struct tc_slice more = tc_slice_take(&rest, TC_YAMUX_HEAD - in->head_len);
             memcpy(in->head + in->head_len, more.data, more.len);
             in->head_len += more.len;
             if (in->head_len < TC_YAMUX_HEAD)
@@ -216,7 +216,7 @@ static int write_data(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned fr
     struct tc_yamux_half *h = &s->halves[from];
     while (h->sent < h->queue.len && h->window > 0) {
         struct tc_slice rest = {h->queue.data + h->sent, h->queue.len - h->sent};
-        const struct tc_slice data = tc_libp2p_take(&rest, (size_t)h->window < DATA_MAX ? (size_t)h->window : DATA_MAX);
+        const struct tc_slice data = tc_slice_take(&rest, (size_t)h->window < DATA_MAX ? (size_t)h->window : DATA_MAX);
         if (write_head(y, !from, TYPE_DATA, 0, s->id, (uint32_t)data.len) || tc_layer_down_bytes(&y->base, !from, data))
             return TC_EMEMORY;
         h->sent += data.len;

@@ -7,6 +7,7 @@
  * The streams that the link names are cut into messages instead, with which an attack can do anything. */
 #include "yamux.h"
 
+#include "proxy/base/bytes.h"
 #include "proxy/base/random.h"
 #include "proxy/protocol/protocol.h"
 
@@ -43,7 +44,7 @@ static void change_held(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned 
 
 static bool has_word(struct tc_slice name, const char *word)
 {
-    for (; name.len > 0; tc_libp2p_take(&name, 1))
+    for (; name.len > 0; tc_slice_take(&name, 1))
         if (tc_libp2p_has_prefix(name, tc_libp2p_wrap_text(word)))
             return true;
     return false;
@@ -69,7 +70,7 @@ static int64_t read_message(const struct tc_link *link, struct tc_slice in, stru
 static int find_protocol(const struct tc_link *link, struct tc_slice name)
 {
     for (size_t i = 0; i < link->stream_count; i++)
-        if (tc_libp2p_is_equal(name, tc_libp2p_wrap_text(link->streams[i])))
+        if (tc_slices_equal(name, tc_libp2p_wrap_text(link->streams[i])))
             return (int)i;
     return -1;
 }
@@ -87,7 +88,7 @@ static enum tc_yamux_content classify_protocol(const struct tc_layer *l, struct 
 
 static int follow_line(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned from, struct tc_slice line)
 {
-    if (from != s->opener && tc_libp2p_is_equal(line, TC_LIBP2P_TEXT("na"))) {
+    if (from != s->opener && tc_slices_equal(line, TC_LIBP2P_TEXT("na"))) {
         struct tc_yamux_half *opener = &s->halves[s->opener];
         if (opener->stage == TC_YAMUX_DATA && !opener->has_data)
             opener->stage = TC_YAMUX_LINES;
@@ -120,7 +121,7 @@ static int forward_lines(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned
         if (size <= 0)
             break;
         h->stage = TC_YAMUX_LINES;
-        status = tc_yamux_queue_bytes(y, s, from, tc_libp2p_take(rest, (size_t)size));
+        status = tc_yamux_queue_bytes(y, s, from, tc_slice_take(rest, (size_t)size));
         if (status == 0 && !is_header)
             status = follow_line(y, s, from, line);
     }
@@ -144,7 +145,7 @@ static int hand_up_records(struct tc_yamux *y, struct tc_yamux_stream *s, unsign
     struct tc_piece piece = {.stream = s->id, .flags = TC_PIECE_MESSAGE};
     int64_t size;
     while ((size = tc_libp2p_read_record(*rest, TC_PIECE_PAYLOAD_MAX, &piece.payload)) > 0) {
-        tc_libp2p_take(rest, (size_t)size);
+        tc_slice_take(rest, (size_t)size);
         if (from == s->opener)
             y->sides[from].record_stream = s->id;
         const int status = tc_layer_up(&y->base, from, &piece);
@@ -201,7 +202,7 @@ static int write_record(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned 
         len += parts[i].len;
     uint8_t head[TC_LIBP2P_HEAD_MAX];
     struct tc_slice length = tc_libp2p_write_head(0, len, head);
-    tc_libp2p_take(&length, 1); /* A record is a field without its tag. */
+    tc_slice_take(&length, 1); /* A record is a field without its tag. */
     const uint8_t fixed = s && s->content == TC_YAMUX_MESSAGES ? y->base.link->length_bytes : 0;
     if (fixed > 0 && fixed < sizeof len && len >> 8 * fixed > 0)
         return TC_EUNSUPPORTED;
@@ -354,7 +355,7 @@ static int hand_up_messages(struct tc_yamux *y, struct tc_yamux_stream *s, unsig
         h->pending.len = 0;
     }
     while (status == 0 && (size = read_message(y->base.link, *rest, &piece.payload)) > 0) {
-        tc_libp2p_take(rest, (size_t)size);
+        tc_slice_take(rest, (size_t)size);
         place.offset = h->offset + h->pending.len;
         place.check = compute_check(&y->base, s->id, from, &place);
         change_held(y, s, from, 1);
@@ -384,7 +385,7 @@ static void settle_message(struct tc_yamux *y, unsigned from, const struct tc_pi
 static bool can_take_message(const struct tc_yamux_stream *s, unsigned from, struct tc_slice name)
 {
     return s && s->content == TC_YAMUX_MESSAGES && s->halves[from].has_data && !s->halves[from].is_end_forwarded &&
-           tc_libp2p_is_equal(tc_bytes_slice(&s->name), name);
+           tc_slices_equal(tc_bytes_slice(&s->name), name);
 }
 
 /* A message without a stream takes the latest open one of its protocol, if possible one that the sender has opened. */
@@ -446,7 +447,7 @@ static int consume_data(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned 
         return hand_up_records(y, s, from, rest);
     if (s->content == TC_YAMUX_MESSAGES)
         return hand_up_messages(y, s, from, rest);
-    const struct tc_slice bytes = tc_libp2p_take(rest, rest->len);
+    const struct tc_slice bytes = tc_slice_take(rest, rest->len);
     return s->content == TC_YAMUX_APART ? tc_yamux_queue_bytes(y, s, from, bytes) : hand_up_bytes(y, s, from, bytes);
 }
 

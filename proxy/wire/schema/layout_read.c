@@ -21,11 +21,6 @@ static void *allocate(struct tc_layout_reader *r, size_t size)
     return made;
 }
 
-static bool is_at(const struct tc_layout_reader *r, const char *text)
-{
-    return tc_tokens_is(&r->tokens, text);
-}
-
 static bool take(struct tc_layout_reader *r, const char *text)
 {
     return tc_tokens_take(&r->tokens, text);
@@ -124,14 +119,14 @@ static struct tc_layout read_fields(struct tc_layout_reader *r, enum tc_layout_k
     while (r->rc == 0 && !take(r, end)) {
         struct tc_layout_attributes a = tc_layout_read_attributes(r);
         struct tc_layout_part part = {.line = r->tokens.line};
-        const bool is_marker = *end == ')' && is_at(r, "PhantomData");
+        const bool is_marker = *end == ')' && tc_layout_is_at(r, "PhantomData");
         part.name =
             *end == ')' ? tc_build_text(&r->schema->build, "_%u", list.count) : take_name(r, "the name of a field");
         if (*end == '}' && !tc_layout_expect(r, ":"))
             break;
         a.doubt = a.doubt ? a.doubt : a.condition;
         part.layout = apply(r, &a, read_type(r, depth + 1), part.name, part.line);
-        if (!is_at(r, end) && !tc_layout_expect(r, ","))
+        if (!tc_layout_is_at(r, end) && !tc_layout_expect(r, ","))
             break;
         if (!a.skip && !a.is_absent && !is_marker)
             append(r, &list, part);
@@ -157,7 +152,7 @@ static struct tc_layout *read_path(struct tc_layout_reader *r, unsigned depth)
     struct tc_layout named = {.kind = TC_LAYOUT_NAME, .path.scope = r->scope};
     struct list arguments = {0};
     tc_layout_take_path(&r->tokens, &named.path);
-    if (is_at(r, "(") || is_at(r, "!")) {
+    if (tc_layout_is_at(r, "(") || tc_layout_is_at(r, "!")) {
         r->tokens = start;
         return skip_type(r);
     }
@@ -167,12 +162,12 @@ static struct tc_layout *read_path(struct tc_layout_reader *r, unsigned depth)
         if (r->tokens.kind != TC_TOKEN_LIFETIME)
             append(r, &arguments, (struct tc_layout_part){.layout = read_type(r, depth + 1), .expression = text});
         r->tokens = ahead;
-        if (!is_at(r, ">") && !tc_layout_expect(r, ","))
+        if (!tc_layout_is_at(r, ">") && !tc_layout_expect(r, ","))
             return NULL;
     }
     named.parts = arguments.first;
     named.part_count = arguments.count;
-    if (!is_at(r, "::"))
+    if (!tc_layout_is_at(r, "::"))
         return make(r, named);
     r->tokens = start;
     return skip_type(r);
@@ -217,7 +212,7 @@ static struct list read_parameters(struct tc_layout_reader *r)
         }
         if (part.name)
             append(r, &list, part);
-        if (!take(r, ",") && !is_at(r, ">"))
+        if (!take(r, ",") && !tc_layout_is_at(r, ">"))
             fail(r, ">");
     }
     return list;
@@ -248,9 +243,9 @@ static struct tc_layout *read_data(struct tc_layout_reader *r, enum tc_layout_ki
 
 static struct tc_layout *read_struct(struct tc_layout_reader *r)
 {
-    if (is_at(r, "where"))
+    if (tc_layout_is_at(r, "where"))
         skip_to(r, "{;", true);
-    const bool is_named = is_at(r, "{"), is_tuple = is_at(r, "(");
+    const bool is_named = tc_layout_is_at(r, "{"), is_tuple = tc_layout_is_at(r, "(");
     struct tc_layout *made = read_data(r, TC_LAYOUT_STRUCT);
     if (is_tuple)
         skip_to(r, ";", true);
@@ -273,7 +268,7 @@ static void read_variant(struct tc_layout_reader *r, struct list *variants)
         part.expression = a.index;
     if (a.doubt && r->schema->encoding->counts_places) /* a skip that may or may not hold moves the others */
         part.condition = a.doubt;
-    if ((is_at(r, "}") || tc_layout_expect(r, ",")) && !a.is_absent)
+    if ((tc_layout_is_at(r, "}") || tc_layout_expect(r, ",")) && !a.is_absent)
         append(r, variants, part);
 }
 
@@ -299,7 +294,7 @@ static struct tc_layout *read_enum(struct tc_layout_reader *r, struct tc_layout_
 /* struct, enum or type. */
 static void read_declaration(struct tc_layout_reader *r, struct tc_layout_attributes *a)
 {
-    const bool is_struct = is_at(r, "struct"), is_enum = is_at(r, "enum");
+    const bool is_struct = tc_layout_is_at(r, "struct"), is_enum = tc_layout_is_at(r, "enum");
     tc_tokens_next(&r->tokens);
     const unsigned line = r->tokens.line;
     r->owner = take_name(r, "the name of a type");
@@ -348,7 +343,7 @@ static void read_use(struct tc_layout_reader *r, struct tc_layout_path path, uns
     }
     if (take(r, "as"))
         last = r->tokens;
-    if (last.kind != TC_TOKEN_NAME || is_at(r, "*"))
+    if (last.kind != TC_TOKEN_NAME || tc_layout_is_at(r, "*"))
         return;
     const char *name = tc_build_text(&r->schema->build, "%.*s", (int)last.text.len, (const char *)last.text.data);
     struct tc_layout_declaration *made = add_declaration(r, TC_LAYOUT_USE, name, last.line);
@@ -367,7 +362,7 @@ static void skip_item(struct tc_layout_reader *r)
     const bool is_block = take(r, "{");
     if (is_block)
         skip_to(r, "", false);
-    if (is_block || !is_at(r, "}"))
+    if (is_block || !tc_layout_is_at(r, "}"))
         tc_tokens_next(&r->tokens);
 }
 
@@ -418,7 +413,7 @@ static void read_impl(struct tc_layout_reader *r, unsigned depth)
 /* Up to the end of the text, or of the block. */
 static void read_items(struct tc_layout_reader *r, unsigned depth)
 {
-    while (r->rc == 0 && r->tokens.kind != TC_TOKEN_END && !(depth > 0 && is_at(r, "}"))) {
+    while (r->rc == 0 && r->tokens.kind != TC_TOKEN_END && !(depth > 0 && tc_layout_is_at(r, "}"))) {
         struct tc_layout_attributes a = tc_layout_read_attributes(r);
         const bool is_read = !a.is_absent && !r->scope->is_impl;
         if (is_read && tc_tokens_is_in(&r->tokens, "struct enum type")) {

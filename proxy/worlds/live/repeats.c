@@ -1,5 +1,7 @@
 #include "repeats.h"
 
+#include "proxy/base/bytes.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,11 +28,6 @@ uint8_t tc_live_repeats_stream(uint16_t node)
     return (uint8_t)(1u << stream_counts[node]++ % 8);
 }
 
-static bool is_same_value(const struct tc_value *a, const struct tc_value *b)
-{
-    return a->state == b->state && memcmp(a->bytes, b->bytes, sizeof a->bytes) == 0;
-}
-
 enum tc_live_repeat tc_live_repeats_find(const struct tc_observation *execution, uint8_t stream, bool logs_once)
 {
     assert(execution->node < TC_REPLICAS_MAX);
@@ -41,7 +38,7 @@ enum tc_live_repeat tc_live_repeats_find(const struct tc_observation *execution,
     struct execution *kept = &history->kept[sequence % KEPT];
     if (kept->sequence > sequence)
         return TC_REPEAT_EARLIER;
-    if (!kept->streams || kept->sequence != sequence || !is_same_value(&kept->value, &execution->executed.value))
+    if (!kept->streams || kept->sequence != sequence || !tc_values_equal(&kept->value, &execution->executed.value))
         return TC_REPEAT_NONE;
     const bool was_shown = (kept->streams & stream) != 0;
     kept->streams |= stream;

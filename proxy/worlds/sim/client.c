@@ -36,16 +36,6 @@ static void schedule_client(struct tc_sim *sim, uint16_t node)
     tc_sim_push(sim, (struct tc_sim_event){.time_ns = at_ns, .kind = TC_SIM_CLIENT, .node = node, .token = at_ns});
 }
 
-static struct tc_observation client_observation(const struct tc_sim_client *client, uint16_t node,
-                                                enum tc_observation_kind kind)
-{
-    struct tc_observation o = {.kind = kind, .node = node, .peer = TC_NODE_NONE, .text = ""};
-    o.client.timestamp = client->timestamp;
-    o.client.digest.state = TC_VALUE_BYTES;
-    memcpy(o.client.digest.bytes, client->request.digest, TC_VALUE_SIZE);
-    return o;
-}
-
 /* ---- operations ---- */
 
 static uint64_t next_due_ns(const struct tc_sim *sim, const struct tc_sim_client *client, uint16_t node)
@@ -78,7 +68,7 @@ static void start_operation(struct tc_sim *sim, uint16_t node)
     if (operation.is_unordered)
         client->timeout_ns = tc_operation_read_timeout_ns(sim->cluster, client->timeout_ns);
     client->retransmit_at_ns = sim->now_ns + client->timeout_ns;
-    struct tc_observation requested = client_observation(client, node, TC_OBS_REQUESTED);
+    struct tc_observation requested = tc_operation_observe(TC_OBS_REQUESTED, node, client->timestamp, &client->request);
     requested.client.operation = client->request.operation;
     tc_sim_observe(sim, &requested);
     const uint16_t first = operation.is_unordered
@@ -93,7 +83,7 @@ static void start_operation(struct tc_sim *sim, uint16_t node)
 static void finish_operation(struct tc_sim *sim, uint16_t node, struct tc_slice result)
 {
     struct tc_sim_client *client = client_of(sim, node);
-    struct tc_observation replied = client_observation(client, node, TC_OBS_REPLIED);
+    struct tc_observation replied = tc_operation_observe(TC_OBS_REPLIED, node, client->timestamp, &client->request);
     replied.client.result = result;
     replied.client.latency_ns = sim->now_ns > client->due_ns ? sim->now_ns - client->due_ns : 0;
     replied.client.ok = true;
@@ -108,7 +98,7 @@ static void finish_operation(struct tc_sim *sim, uint16_t node, struct tc_slice 
 static void order_read(struct tc_sim *sim, uint16_t node)
 {
     struct tc_sim_client *client = client_of(sim, node);
-    struct tc_observation failed = client_observation(client, node, TC_OBS_REPLIED);
+    struct tc_observation failed = tc_operation_observe(TC_OBS_REPLIED, node, client->timestamp, &client->request);
     tc_sim_observe(sim, &failed);
     client->memory.orders_read = true;
     start_operation(sim, node);
@@ -153,18 +143,6 @@ void tc_sim_client_linked(struct tc_sim *sim, uint16_t node, uint16_t replica)
 
 /* ---- replies ---- */
 
-/* Takes the highest view that f+1 replicas report: at least one of them is correct. */
-static void learn_view(const struct tc_sim *sim, struct tc_sim_client *client)
-{
-    for (uint32_t i = 0; i < sim->cluster->n; i++) {
-        uint32_t reached = 0;
-        for (uint32_t j = 0; j < sim->cluster->n; j++)
-            reached += client->views[j] >= client->views[i];
-        if (reached > sim->cluster->f && client->views[i] > client->view)
-            client->view = client->views[i];
-    }
-}
-
 static bool has_enough_equal(const struct tc_sim *sim, const struct tc_sim_client *client, uint32_t replica)
 {
     uint32_t equal = 0;
@@ -202,7 +180,7 @@ void tc_sim_client_receive(struct tc_sim *sim, uint16_t node, uint16_t replica, 
         return;
     }
     client->memory.last_answer = reply.replica;
-    learn_view(sim, client);
+    tc_operation_learn_view(sim->cluster, client->views, &client->view);
     finish_operation(sim, node, reply.result);
     schedule_client(sim, node);
 }

@@ -101,15 +101,6 @@ static void refuse_connection(struct tc_sim *sim, uint32_t conn, const char *why
     tc_sim_node_close(sim, conn);
 }
 
-static bool is_of_this_cluster(const struct tc_sim *sim, const struct tc_message *m)
-{
-    struct tc_field_value value;
-    const char *id = sim->cluster->id;
-    if (m->statement_count == 0 || tc_fields_get(m->statements[0].fields, "cluster", 0, &value) < 0)
-        return true;
-    return value.bytes.len == strlen(id) && memcmp(value.bytes.data, id, value.bytes.len) == 0;
-}
-
 /* Reads the first frame on a connection to a replica, a hello that names the dialling node. */
 static void handle_hello(struct tc_sim *sim, uint32_t conn, struct tc_slice frame)
 {
@@ -122,7 +113,7 @@ static void handle_hello(struct tc_sim *sim, uint32_t conn, struct tc_slice fram
         refuse_connection(sim, conn, "its first frame is no hello");
     } else if (!tc_keyring_public(sim->config.env.keys, peer) || peer == side->node) {
         refuse_connection(sim, conn, "its hello names no node of the cluster");
-    } else if (!is_of_this_cluster(sim, &m)) {
+    } else if (!tc_node_wire_is_own(sim->cluster, &m)) {
         refuse_connection(sim, conn, "its hello names another cluster");
     } else {
         side->named = peer;
