@@ -6,6 +6,7 @@
 #include "proxy/base/words.h"
 #include "reference/replica/bugs.h"
 #include "reports/failure.h"
+#include "reports/virtual.h"
 
 #include <inttypes.h>
 #include <stdio.h>

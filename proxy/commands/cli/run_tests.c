@@ -18,6 +18,7 @@
 #include "reports/page/summary.h"
 #include "reports/result_read.h"
 #include "reports/screen.h"
+#include "reports/virtual.h"
 
 #include <inttypes.h>
 #include <limits.h>

@@ -7,6 +7,7 @@
 #include "proxy/run/run.h"
 #include "proxy/runner/sources/sweep/sweep.h"
 #include "proxy/runner/sources/sweep/verdict.h"
+#include "reports/virtual.h"
 
 #include <assert.h>
 #include <inttypes.h>
