@@ -172,6 +172,35 @@ void tc_buf_escape(struct tc_buf *t, enum tc_escape escape, const char *text)
         tc_buf_escape_bytes(t, escape, text, strlen(text));
 }
 
+void tc_buf_json_number(struct tc_buf *t, const char *name, uint64_t value)
+{
+    tc_buf_format(t, value <= INT64_MAX ? ",\"%s\":%llu" : ",\"%s\":\"0x%llx\"", name, (unsigned long long)value);
+}
+
+void tc_buf_json_bool(struct tc_buf *t, const char *name, bool value)
+{
+    tc_buf_format(t, ",\"%s\":%s", name, value ? "true" : "false");
+}
+
+void tc_buf_json_text(struct tc_buf *t, const char *name, const char *value)
+{
+    tc_buf_format(t, ",\"%s\":\"", name);
+    tc_buf_escape(t, TC_ESCAPE_JSON, value);
+    tc_buf_add(t, "\"");
+}
+
+void tc_buf_json_nodes(struct tc_buf *t, const char *name, const struct tc_nodeset *set)
+{
+    const char *between = "";
+    tc_buf_format(t, name ? ",\"%s\":[" : "[", name);
+    for (uint32_t node = 0; node < TC_NODES_MAX; node++)
+        if (tc_nodeset_has(set, node)) {
+            tc_buf_format(t, "%s%u", between, node);
+            between = ",";
+        }
+    tc_buf_add(t, "]");
+}
+
 void tc_buf_hex(struct tc_buf *t, struct tc_slice bytes)
 {
     static const char digits[] = "0123456789abcdef";

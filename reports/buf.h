@@ -42,6 +42,14 @@ void tc_buf_lua(struct tc_buf *t, const char *text);
 /* `, name = "text"` for a Lua table; nothing if the text is empty. */
 void tc_buf_lua_field(struct tc_buf *t, const char *name, const char *text);
 
+/* `,"name":value` for a JSON object. Parsers read integers as signed 64-bit numbers, so a number above 2^63 - 1, which
+ * a forged message may contain, is written as a hexadecimal text. */
+void tc_buf_json_number(struct tc_buf *t, const char *name, uint64_t value);
+void tc_buf_json_bool(struct tc_buf *t, const char *name, bool value);
+void tc_buf_json_text(struct tc_buf *t, const char *name, const char *value);
+/* The same for a list of nodes; without a name, only the list. */
+void tc_buf_json_nodes(struct tc_buf *t, const char *name, const struct tc_nodeset *set);
+
 /* Lower-case hexadecimal. */
 void tc_buf_hex(struct tc_buf *t, struct tc_slice bytes);
 /* 12003 → "12,003". */

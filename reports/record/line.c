@@ -10,20 +10,10 @@
 #include <assert.h>
 #include <string.h>
 
-static void add_number_member(struct tc_buf *t, const char *name, uint64_t value)
-{
-    /* JSON has no 64-bit integers: a number above 2^63, which a forged message may contain, is written as a hexadecimal
-     * text. */
-    tc_buf_format(t, value <= INT64_MAX ? ",\"%s\":%llu" : ",\"%s\":\"0x%llx\"", name, (unsigned long long)value);
-}
-
 static void add_string_member(struct tc_buf *t, const char *name, const char *value)
 {
-    if (!value || !*value)
-        return;
-    tc_buf_format(t, ",\"%s\":\"", name);
-    tc_buf_escape(t, TC_ESCAPE_JSON, value);
-    tc_buf_add(t, "\"");
+    if (value && *value)
+        tc_buf_json_text(t, name, value);
 }
 
 static void add_bytes_member(struct tc_buf *t, const char *name, struct tc_slice bytes)
@@ -43,27 +33,10 @@ static void add_value_member(struct tc_buf *t, const char *name, const struct tc
         add_bytes_member(t, name, (struct tc_slice){value->bytes, sizeof value->bytes});
 }
 
-static void add_bool_member(struct tc_buf *t, const char *name, bool value)
-{
-    tc_buf_format(t, ",\"%s\":%s", name, value ? "true" : "false");
-}
-
-static void add_nodes_member(struct tc_buf *t, const char *name, const struct tc_nodeset *set)
-{
-    const char *between = "";
-    tc_buf_format(t, ",\"%s\":[", name);
-    for (uint32_t node = 0; node < TC_NODES_MAX; node++)
-        if (tc_nodeset_has(set, node)) {
-            tc_buf_format(t, "%s%u", between, node);
-            between = ",";
-        }
-    tc_buf_add(t, "]");
-}
-
 static void add_executed(struct tc_buf *t, const struct tc_observation *o)
 {
-    add_number_member(t, "view", o->executed.view);
-    add_number_member(t, "seq", o->executed.sequence);
+    tc_buf_json_number(t, "view", o->executed.view);
+    tc_buf_json_number(t, "seq", o->executed.sequence);
     add_value_member(t, "digest", &o->executed.value);
     add_value_member(t, "state", &o->executed.state);
     add_string_member(t, "origin", tc_execution_origin_name(o->executed.origin));
@@ -71,9 +44,9 @@ static void add_executed(struct tc_buf *t, const struct tc_observation *o)
     for (uint32_t i = 0; i < o->executed.operation_count; i++) {
         const struct tc_operation *op = &o->executed.operations[i];
         tc_buf_format(t, "%s{\"client\":%u", i ? "," : "", op->client);
-        add_number_member(t, "ts", op->timestamp);
+        tc_buf_json_number(t, "ts", op->timestamp);
         add_bytes_member(t, "digest", (struct tc_slice){op->digest, sizeof op->digest});
-        add_bool_member(t, "fresh", op->fresh);
+        tc_buf_json_bool(t, "fresh", op->fresh);
         tc_buf_add(t, "}");
     }
     tc_buf_add(t, "]");
@@ -83,71 +56,71 @@ static void add_disk(struct tc_buf *t, const struct tc_observation *o)
 {
     add_string_member(t, "fault", tc_verb_name(o->disk.verb));
     add_string_member(t, "change", tc_disk_change_name(o->disk.change));
-    add_number_member(t, "offset", o->disk.offset);
-    add_number_member(t, "bytes", o->disk.bytes);
+    tc_buf_json_number(t, "offset", o->disk.offset);
+    tc_buf_json_number(t, "bytes", o->disk.bytes);
     if (o->disk.call)
         add_string_member(t, "call", tc_disk_call_name(o->disk.call));
 }
 
 static void add_client(struct tc_buf *t, const struct tc_observation *o)
 {
-    add_number_member(t, "ts", o->client.timestamp);
+    tc_buf_json_number(t, "ts", o->client.timestamp);
     add_value_member(t, "digest", &o->client.digest);
     add_bytes_member(t, "op", o->client.operation);
     if (o->kind != TC_OBS_REPLIED)
         return;
     add_bytes_member(t, "result", o->client.result);
-    add_number_member(t, "latency_ns", o->client.latency_ns);
-    add_bool_member(t, "ok", o->client.ok);
+    tc_buf_json_number(t, "latency_ns", o->client.latency_ns);
+    tc_buf_json_bool(t, "ok", o->client.ok);
 }
 
 static void add_faults_members(struct tc_buf *t, const struct tc_faults *f)
 {
-    add_nodes_member(t, "signed_for", &f->signed_for);
-    add_nodes_member(t, "liveness", &f->liveness);
-    add_nodes_member(t, "down", &f->down);
+    tc_buf_json_nodes(t, "signed_for", &f->signed_for);
+    tc_buf_json_nodes(t, "liveness", &f->liveness);
+    tc_buf_json_nodes(t, "down", &f->down);
     if (!tc_nodeset_empty(&f->missing))
-        add_nodes_member(t, "missing", &f->missing);
+        tc_buf_json_nodes(t, "missing", &f->missing);
     if (!tc_nodeset_empty(&f->joining))
-        add_nodes_member(t, "joining", &f->joining);
+        tc_buf_json_nodes(t, "joining", &f->joining);
     if (!tc_nodeset_empty(&f->disk_failed))
-        add_nodes_member(t, "disk_failed", &f->disk_failed);
+        tc_buf_json_nodes(t, "disk_failed", &f->disk_failed);
     if (f->healed_ns != TC_NEVER_NS)
-        add_number_member(t, "healed_ns", f->healed_ns);
-    add_number_member(t, "bitten", f->effective);
-    add_bool_member(t, "active", f->active);
+        tc_buf_json_number(t, "healed_ns", f->healed_ns);
+    tc_buf_json_number(t, "bitten", f->effective);
+    tc_buf_json_bool(t, "active", f->active);
     if (f->away)
-        add_bool_member(t, "away", true);
+        tc_buf_json_bool(t, "away", true);
     if (f->is_settling)
-        add_bool_member(t, "settling", true);
+        tc_buf_json_bool(t, "settling", true);
 }
 
 /* Writes the first of the two votes only: the second differs in nothing but its value. */
 static void add_accused(struct tc_buf *t, const struct tc_observation *o)
 {
     const struct tc_message *m = o->accused.message;
-    add_number_member(t, "seq", o->accused.sequence);
+    tc_buf_json_number(t, "seq", o->accused.sequence);
     add_value_member(t, "digest", &o->accused.block);
     if (o->accused.unchecked)
-        add_bool_member(t, "unchecked", true);
+        tc_buf_json_bool(t, "unchecked", true);
     if (!m || m->statement_count < 2)
         return;
     const struct tc_statement *vote = &m->statements[1];
     if (vote->signer != TC_NODE_NONE)
-        add_number_member(t, "accused", vote->signer);
+        tc_buf_json_number(t, "accused", vote->signer);
     add_string_member(t, "phase", tc_phase_name(vote->phase));
-    add_number_member(t, "of_view", vote->view);
-    add_number_member(t, "of_seq", vote->sequence);
+    tc_buf_json_number(t, "of_view", vote->view);
+    tc_buf_json_number(t, "of_seq", vote->sequence);
 }
 
 static void add_member(struct tc_buf *t, const struct tc_observation *o)
 {
-    add_number_member(t, "seq", o->member.sequence);
-    add_number_member(t, "index", o->member.index);
-    add_number_member(t, "count", o->member.count);
-    add_number_member(t, "power", o->member.power);
+    tc_buf_json_number(t, "seq", o->member.sequence);
+    tc_buf_json_number(t, "index", o->member.index);
+    tc_buf_json_number(t, "count", o->member.count);
+    tc_buf_json_number(t, "power", o->member.power);
     if (o->member.node != TC_NODE_NONE)
-        add_number_member(t, "member", o->member.node);
+        tc_buf_json_number(t, "member", o->member.node);
     add_bytes_member(t, "key", (struct tc_slice){o->member.public_key, sizeof o->member.public_key});
 }
 
@@ -157,55 +130,55 @@ static void add_history(struct tc_buf *t, const struct tc_history_entry *h)
     const uint64_t words[] = {h->client, h->call_at, h->return_at, h->key, h->value, h->expected, h->result};
     add_string_member(t, "name", h->client_name);
     add_string_member(t, "key", h->key_name);
-    add_number_member(t, "code", h->code);
+    tc_buf_json_number(t, "code", h->code);
     tc_buf_add(t, ",\"words\":\"");
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         tc_buf_format(t, "%s%llx", i > 0 ? " " : "", (unsigned long long)words[i]);
     tc_buf_add(t, "\"");
-    add_bool_member(t, "called", h->has_call);
-    add_bool_member(t, "returned", h->has_return);
-    add_bool_member(t, "ok", !h->is_unknown);
+    tc_buf_json_bool(t, "called", h->has_call);
+    tc_buf_json_bool(t, "returned", h->has_return);
+    tc_buf_json_bool(t, "ok", !h->is_unknown);
     if (h->has_found)
-        add_bool_member(t, "found", h->found);
+        tc_buf_json_bool(t, "found", h->found);
 }
 
 static void add_transaction(struct tc_buf *t, const struct tc_observation *o)
 {
     add_string_member(t, "stage", tc_transaction_stage_name(o->transaction.stage));
     add_value_member(t, "hash", &o->transaction.hash);
-    add_number_member(t, "bytes", o->transaction.bytes);
+    tc_buf_json_number(t, "bytes", o->transaction.bytes);
 }
 
 static void add_undecoded(struct tc_buf *t, const struct tc_observation *o)
 {
-    add_number_member(t, "peer", o->peer);
-    add_number_member(t, "bytes", o->undecoded.bytes);
-    add_bool_member(t, "datagram", o->undecoded.is_datagram);
+    tc_buf_json_number(t, "peer", o->peer);
+    tc_buf_json_number(t, "bytes", o->undecoded.bytes);
+    tc_buf_json_bool(t, "datagram", o->undecoded.is_datagram);
 }
 
 static void add_outage(struct tc_buf *t, const struct tc_observation *o)
 {
     add_string_member(t, "event", tc_outage_event_name(o->outage.event));
-    add_number_member(t, "began_ns", o->outage.began_ns);
-    add_number_member(t, "end_ns", o->outage.end_ns);
+    tc_buf_json_number(t, "began_ns", o->outage.began_ns);
+    tc_buf_json_number(t, "end_ns", o->outage.end_ns);
     if (o->peer == TC_NODE_NONE)
         return;
-    add_number_member(t, "peer", o->peer);
-    add_bool_member(t, "directed", o->outage.is_directed);
-    add_number_member(t, "dials", o->outage.dials);
-    add_number_member(t, "dialled_ns", o->outage.dialled_ns);
-    add_number_member(t, "pause_ns", o->outage.pause_ns);
+    tc_buf_json_number(t, "peer", o->peer);
+    tc_buf_json_bool(t, "directed", o->outage.is_directed);
+    tc_buf_json_number(t, "dials", o->outage.dials);
+    tc_buf_json_number(t, "dialled_ns", o->outage.dialled_ns);
+    tc_buf_json_number(t, "pause_ns", o->outage.pause_ns);
 }
 
 static void add_clock(struct tc_buf *t, const struct tc_observation *o)
 {
     if (o->clock.carried_ns == 0) {
-        add_bool_member(t, "wrong", o->clock.is_wrong);
+        tc_buf_json_bool(t, "wrong", o->clock.is_wrong);
         return;
     }
-    add_number_member(t, "seq", o->clock.sequence);
-    add_number_member(t, "time_ns", (uint64_t)o->clock.carried_ns);
-    add_number_member(t, "true_ns", (uint64_t)o->clock.true_ns);
+    tc_buf_json_number(t, "seq", o->clock.sequence);
+    tc_buf_json_number(t, "time_ns", (uint64_t)o->clock.carried_ns);
+    tc_buf_json_number(t, "true_ns", (uint64_t)o->clock.true_ns);
 }
 
 static void add_details(struct tc_buf *t, const struct tc_observation *o)
@@ -215,15 +188,15 @@ static void add_details(struct tc_buf *t, const struct tc_observation *o)
         add_executed(t, o);
         break;
     case TC_OBS_VIEW:
-        add_number_member(t, "view", o->view.view);
-        add_bool_member(t, "active", o->view.active);
-        add_number_member(t, "timeout_ns", o->view.timeout_ns);
+        tc_buf_json_number(t, "view", o->view.view);
+        tc_buf_json_bool(t, "active", o->view.active);
+        tc_buf_json_number(t, "timeout_ns", o->view.timeout_ns);
         break;
     case TC_OBS_DISK:
         add_disk(t, o);
         break;
     case TC_OBS_STABLE:
-        add_number_member(t, "seq", o->stable.sequence);
+        tc_buf_json_number(t, "seq", o->stable.sequence);
         add_value_member(t, "state", &o->stable.state);
         break;
     case TC_OBS_REQUESTED:
@@ -236,11 +209,11 @@ static void add_details(struct tc_buf *t, const struct tc_observation *o)
         break;
     case TC_OBS_NODE_EXIT:
         tc_buf_format(t, ",\"status\":%d", o->exit.status);
-        add_bool_member(t, "asked", o->exit.asked);
+        tc_buf_json_bool(t, "asked", o->exit.asked);
         break;
     case TC_OBS_PANICKED:
         if (o->exit.asked)
-            add_bool_member(t, "asked", true);
+            tc_buf_json_bool(t, "asked", true);
         break;
     case TC_OBS_ACCUSED:
         add_accused(t, o);
@@ -275,7 +248,7 @@ static void add_details(struct tc_buf *t, const struct tc_observation *o)
         break;
     case TC_OBS_OVERFLOW:
         if (o->not_carried)
-            add_bool_member(t, "not_carried", true);
+            tc_buf_json_bool(t, "not_carried", true);
         break;
     default:
         break;
@@ -285,14 +258,14 @@ static void add_details(struct tc_buf *t, const struct tc_observation *o)
 void tc_record_hashed_members(struct tc_buf *t, const struct tc_observation *o)
 {
     tc_buf_format(t, "{\"t\":%llu,\"e\":\"%s\"", (unsigned long long)o->time_ns, tc_observation_name(o->kind));
-    add_number_member(t, "id", o->id);
+    tc_buf_json_number(t, "id", o->id);
     if (o->node != TC_NODE_NONE)
-        add_number_member(t, "node", o->node);
+        tc_buf_json_number(t, "node", o->node);
     if (o->peer != TC_NODE_NONE && (o->kind == TC_OBS_COMPLAINT || o->kind == TC_OBS_LINK_UP ||
                                     o->kind == TC_OBS_LINK_DOWN || o->kind == TC_OBS_SPLICED))
-        add_number_member(t, "peer", o->peer);
+        tc_buf_json_number(t, "peer", o->peer);
     if (o->incarnation)
-        add_number_member(t, "incarnation", o->incarnation);
+        tc_buf_json_number(t, "incarnation", o->incarnation);
     add_details(t, o);
     if (o->kind != TC_OBS_DISK)
         add_string_member(t, "text", o->text);
@@ -349,7 +322,7 @@ void tc_record_unhashed_members(struct tc_buf *t, const struct tc_observation *o
         add_string_member(t, "place", o->exit.place ? o->exit.place : "");
     }
     if (o->kind == TC_OBS_FAULTS)
-        add_nodes_member(t, "wiped", &o->faults.wiped);
+        tc_buf_json_nodes(t, "wiped", &o->faults.wiped);
     tc_buf_add(t, end);
 }
 
@@ -359,28 +332,28 @@ void tc_record_decision(struct tc_buf *t, const struct tc_protocol *protocol, co
     add_string_member(t, "rule", d->rule);
     add_string_member(t, "verb", tc_verb_name(d->verb));
     if (d->from != TC_NODE_NONE)
-        add_number_member(t, "from", d->from);
+        tc_buf_json_number(t, "from", d->from);
     if (d->to != TC_NODE_NONE)
-        add_number_member(t, "to", d->to);
+        tc_buf_json_number(t, "to", d->to);
     if (tc_action_has(d->verb, TC_ON_REPLICA) && d->node != TC_NODE_NONE)
-        add_number_member(t, "node", d->node);
-    add_bool_member(t, "bitten", d->effective);
+        tc_buf_json_number(t, "node", d->node);
+    tc_buf_json_bool(t, "bitten", d->effective);
     tc_buf_format(t, ",\"key\":\"%016llx\"", (unsigned long long)d->key);
-    add_number_member(t, "occurrence", d->occurrence);
+    tc_buf_json_number(t, "occurrence", d->occurrence);
     if (d->count)
-        add_number_member(t, "count", d->count);
+        tc_buf_json_number(t, "count", d->count);
     add_string_member(t, "kind", tc_kind_name(d->kind));
     add_string_member(t, "phase", tc_protocol_phase_name(protocol, d->phase));
     add_string_member(t, tc_action_has(d->verb, TC_ON_SIDE) ? "side" : "type", d->type);
     if (d->has_view)
-        add_number_member(t, "view", d->view);
+        tc_buf_json_number(t, "view", d->view);
     if (d->has_sequence)
-        add_number_member(t, "seq", d->sequence);
+        tc_buf_json_number(t, "seq", d->sequence);
     add_value_member(t, "digest", &d->value);
     if (d->asked_ns)
-        add_number_member(t, "asked_ns", d->asked_ns);
+        tc_buf_json_number(t, "asked_ns", d->asked_ns);
     if (d->measured_ns)
-        add_number_member(t, "measured_ns", d->measured_ns);
+        tc_buf_json_number(t, "measured_ns", d->measured_ns);
     add_string_member(t, "why", d->why);
     add_bytes_member(t, "bytes", d->bytes);
     tc_buf_add(t, "}\n");

@@ -16,60 +16,21 @@ const char *tc_decisions_call_name(enum tc_call_kind call)
     return (size_t)call < sizeof call_names / sizeof *call_names ? call_names[call] : "?";
 }
 
-static void add_text(struct tc_buf *out, const char *name, const char *value)
-{
-    tc_buf_format(out, ",\"%s\":\"", name);
-    tc_buf_escape(out, TC_ESCAPE_JSON, value);
-    tc_buf_add(out, "\"");
-}
-
-/* Numbers above 2^63 - 1 are written as hexadecimal text: JSON parsers read integers as signed 64-bit numbers. */
-static void add_number(struct tc_buf *out, const char *name, uint64_t value)
-{
-    if (value <= INT64_MAX)
-        tc_buf_format(out, ",\"%s\":%" PRIu64, name, value);
-    else
-        tc_buf_format(out, ",\"%s\":\"0x%" PRIx64 "\"", name, value);
-}
-
 static void add_hash(struct tc_buf *out, const char *name, uint64_t value)
 {
     tc_buf_format(out, ",\"%s\":\"%016" PRIx64 "\"", name, value);
-}
-
-static void add_bool(struct tc_buf *out, const char *name, bool value)
-{
-    tc_buf_format(out, ",\"%s\":%s", name, value ? "true" : "false");
-}
-
-static void add_set(struct tc_buf *out, const struct tc_nodeset *set)
-{
-    const char *between = "";
-    tc_buf_add(out, "[");
-    for (uint32_t node = 0; node < TC_NODES_MAX; node++)
-        if (tc_nodeset_has(set, node)) {
-            tc_buf_format(out, "%s%u", between, node);
-            between = ",";
-        }
-    tc_buf_add(out, "]");
-}
-
-static void add_nodes(struct tc_buf *out, const char *name, const struct tc_nodeset *set)
-{
-    tc_buf_format(out, ",\"%s\":", name);
-    add_set(out, set);
 }
 
 /* ---- first and last line ---- */
 
 static void add_strategy(struct tc_buf *out, const struct tc_decisions_header *h)
 {
-    add_text(out, "strategy", h->strategy);
-    add_number(out, "index", h->index);
-    add_number(out, "decisions_max", h->decisions_max);
+    tc_buf_json_text(out, "strategy", h->strategy);
+    tc_buf_json_number(out, "index", h->index);
+    tc_buf_json_number(out, "decisions_max", h->decisions_max);
     tc_buf_format(out, ",\"limits\":{\"process_faults\":%u,\"network_faults\":%u,\"rounds_max\":%u",
                   h->limits.process_faults, h->limits.network_faults, h->limits.rounds_max);
-    add_bool(out, "any_scope", h->limits.any_scope);
+    tc_buf_json_bool(out, "any_scope", h->limits.any_scope);
     tc_buf_add(out, "}");
 }
 
@@ -78,15 +39,15 @@ void tc_decisions_header_line(struct tc_buf *out, const struct tc_decisions_head
     tc_buf_add(out, "{\"turncoat\":\"");
     tc_buf_escape(out, TC_ESCAPE_JSON, h->version);
     tc_buf_add(out, "\"");
-    add_number(out, "format", (uint64_t)tc_format_number(TC_FORMAT_DECISIONS));
-    add_number(out, "script_api", (uint64_t)tc_format_number(TC_FORMAT_SCRIPT_API));
-    add_text(out, "scenario", h->scenario);
-    add_text(out, "path", h->path);
+    tc_buf_json_number(out, "format", (uint64_t)tc_format_number(TC_FORMAT_DECISIONS));
+    tc_buf_json_number(out, "script_api", (uint64_t)tc_format_number(TC_FORMAT_SCRIPT_API));
+    tc_buf_json_text(out, "scenario", h->scenario);
+    tc_buf_json_text(out, "path", h->path);
     add_hash(out, "content", h->content);
-    add_text(out, "protocol", h->protocol);
-    add_text(out, "world", h->world);
-    add_text(out, "signatures", h->signatures);
-    add_text(out, "bug", h->bug);
+    tc_buf_json_text(out, "protocol", h->protocol);
+    tc_buf_json_text(out, "world", h->world);
+    tc_buf_json_text(out, "signatures", h->signatures);
+    tc_buf_json_text(out, "bug", h->bug);
     tc_buf_format(out, ",\"seed\":\"0x%08" PRIx64 "\"", h->seed);
     add_strategy(out, h);
     tc_buf_add(out, ",\"options\":[");
@@ -96,19 +57,19 @@ void tc_decisions_header_line(struct tc_buf *out, const struct tc_decisions_head
         tc_buf_add(out, "\"");
     }
     tc_buf_add(out, "]");
-    add_text(out, "rule", h->rule);
-    add_number(out, "kinds", h->kinds);
-    add_number(out, "calls", h->calls);
-    add_bool(out, "always", h->always);
-    add_bool(out, "goes_on", h->goes_on);
+    tc_buf_json_text(out, "rule", h->rule);
+    tc_buf_json_number(out, "kinds", h->kinds);
+    tc_buf_json_number(out, "calls", h->calls);
+    tc_buf_json_bool(out, "always", h->always);
+    tc_buf_json_bool(out, "goes_on", h->goes_on);
     if (!tc_nodeset_empty(&h->late))
-        add_nodes(out, "late", &h->late);
+        tc_buf_json_nodes(out, "late", &h->late);
     if (h->has_claims)
-        add_bool(out, "claims", true);
+        tc_buf_json_bool(out, "claims", true);
     if (h->is_brief)
-        add_bool(out, "brief", true);
+        tc_buf_json_bool(out, "brief", true);
     if (h->pace_ns)
-        add_number(out, "pace_ns", h->pace_ns);
+        tc_buf_json_number(out, "pace_ns", h->pace_ns);
     tc_buf_add(out, "}\n");
 }
 
@@ -124,17 +85,17 @@ static void add_virtual(struct tc_buf *out, const struct tc_virtual *record)
 void tc_decisions_end_line(struct tc_buf *out, const struct tc_decisions_end *end)
 {
     tc_buf_add(out, "{\"end\":true");
-    add_number(out, "decisions", end->decisions);
-    add_number(out, "observations", end->observations);
+    tc_buf_json_number(out, "decisions", end->decisions);
+    tc_buf_json_number(out, "observations", end->observations);
     add_hash(out, "hash", end->hash);
     tc_buf_format(out, ",\"exit\":%d", end->exit_code);
-    add_text(out, "verdict", end->verdict);
-    add_text(out, "oracle", end->oracle);
-    add_text(out, "rule", end->rule);
+    tc_buf_json_text(out, "verdict", end->verdict);
+    tc_buf_json_text(out, "oracle", end->oracle);
+    tc_buf_json_text(out, "rule", end->rule);
     if (end->added_ns[TC_RUN_DURING])
-        add_number(out, "added_during_ns", end->added_ns[TC_RUN_DURING]);
+        tc_buf_json_number(out, "added_during_ns", end->added_ns[TC_RUN_DURING]);
     if (end->added_ns[TC_RUN_AFTER])
-        add_number(out, "added_after_ns", end->added_ns[TC_RUN_AFTER]);
+        tc_buf_json_number(out, "added_after_ns", end->added_ns[TC_RUN_AFTER]);
     for (uint32_t i = 0; i < end->earlier.count; i++)
         tc_buf_format(out, "%s{\"added_during_ns\":%" PRIu64 ",\"added_after_ns\":%" PRIu64 "}%s",
                       i == 0 ? ",\"earlier\":[" : ",", end->earlier.added_ns[i][TC_RUN_DURING],
@@ -150,18 +111,18 @@ static void add_moment(struct tc_buf *out, const struct tc_tape *tape, uint32_t 
 {
     const struct tc_moment *m = &tape->moments[moment];
     tc_buf_format(out, ",\"m\":%u", tape->dropped_moments + moment + 1);
-    add_text(out, "call", tc_decisions_call_name(m->call));
+    tc_buf_json_text(out, "call", tc_decisions_call_name(m->call));
     if (m->role)
         add_hash(out, "role", m->role);
     if (!name_message)
         return;
     tc_buf_format(out, ",\"at\":{\"key\":\"%016" PRIx64 "\"", m->key);
     if (m->from != TC_NODE_NONE)
-        add_number(out, "from", m->from);
+        tc_buf_json_number(out, "from", m->from);
     if (m->to != TC_NODE_NONE)
-        add_number(out, "to", m->to);
+        tc_buf_json_number(out, "to", m->to);
     if (m->occurrence)
-        add_number(out, "occurrence", m->occurrence);
+        tc_buf_json_number(out, "occurrence", m->occurrence);
     tc_buf_add(out, "}");
 }
 
@@ -171,24 +132,24 @@ void tc_decisions_item_line(struct tc_buf *out, const struct tc_tape *tape, cons
     add_moment(out, tape, item->moment, true);
     switch (item->kind) {
     case TC_TAPE_TRAITORS:
-        add_nodes(out, "traitors", &item->nodes);
+        tc_buf_json_nodes(out, "traitors", &item->nodes);
         break;
     case TC_TAPE_SIGNED:
-        add_nodes(out, "signed", &item->nodes);
+        tc_buf_json_nodes(out, "signed", &item->nodes);
         break;
     case TC_TAPE_NOTE:
-        add_text(out, "note", item->note);
+        tc_buf_json_text(out, "note", item->note);
         break;
     case TC_TAPE_CHECK:
-        add_text(out, "check", item->check.name);
-        add_text(out, "outcome", tc_outcome_name(item->check.outcome));
-        add_text(out, "why", item->check.why);
+        tc_buf_json_text(out, "check", item->check.name);
+        tc_buf_json_text(out, "outcome", tc_outcome_name(item->check.outcome));
+        tc_buf_json_text(out, "why", item->check.why);
         break;
     case TC_TAPE_FINISH:
-        add_bool(out, "finish", true);
+        tc_buf_json_bool(out, "finish", true);
         break;
     case TC_TAPE_TIMER:
-        add_number(out, "after_ns", item->timer.delay_ns);
+        tc_buf_json_number(out, "after_ns", item->timer.delay_ns);
         add_hash(out, "token", item->timer.token);
         break;
     case TC_TAPE_OP:
@@ -201,25 +162,25 @@ void tc_decisions_item_line(struct tc_buf *out, const struct tc_tape *tape, cons
 static void add_op(struct tc_buf *out, const struct tc_op *op)
 {
     if (op->verb == TC_RELEASE && op->name)
-        add_text(out, "hold", op->name);
+        tc_buf_json_text(out, "hold", op->name);
     if (tc_action_has(op->verb, TC_HAS_AMOUNT) && op->amount_ns)
         tc_buf_format(out, ",\"amount_ns\":%" PRId64, op->amount_ns);
     if (op->verb == TC_SKEW && op->drift_ppm)
         tc_buf_format(out, ",\"drift_ppm\":%" PRId64, op->drift_ppm);
     if (tc_action_has(op->verb, TC_NEEDS_PROGRAMS | TC_NEEDS_VIRTUAL_TIME) && op->how)
-        add_text(out, "how", tc_how_name(op->how));
+        tc_buf_json_text(out, "how", tc_how_name(op->how));
     if (op->verb == TC_DAMAGE && op->name)
-        add_text(out, "files", op->name);
+        tc_buf_json_text(out, "files", op->name);
     if (op->verb == TC_BURST) {
-        add_number(out, "request_count", op->request_count);
-        add_number(out, "request_bytes", op->request_bytes);
+        tc_buf_json_number(out, "request_count", op->request_count);
+        tc_buf_json_number(out, "request_bytes", op->request_bytes);
     }
     if (op->verb != TC_PARTITION && op->verb != TC_TWIN && op->verb != TC_OUTAGE)
         return;
     tc_buf_add(out, ",\"blocks\":[");
     for (uint32_t i = 0; i < op->block_count && i < sizeof op->blocks / sizeof *op->blocks; i++) {
         tc_buf_add(out, i ? "," : "");
-        add_set(out, &op->blocks[i]);
+        tc_buf_json_nodes(out, NULL, &op->blocks[i]);
     }
     tc_buf_add(out, "]");
 }
@@ -242,13 +203,13 @@ static void add_frames(struct tc_buf *out, const struct tc_tape_item *item, cons
 static void add_verdict(struct tc_buf *out, const struct tc_tape_item *item, const struct tc_decision *d)
 {
     if (item->verdict.delay_ns)
-        add_number(out, "delay_ns", item->verdict.delay_ns);
+        tc_buf_json_number(out, "delay_ns", item->verdict.delay_ns);
     if (item->verdict.window_ns)
-        add_number(out, "window_ns", item->verdict.window_ns);
+        tc_buf_json_number(out, "window_ns", item->verdict.window_ns);
     if (item->verdict.duplicates)
-        add_number(out, "duplicates", item->verdict.duplicates);
+        tc_buf_json_number(out, "duplicates", item->verdict.duplicates);
     if (item->verdict.hold_name)
-        add_text(out, "hold", item->verdict.hold_name);
+        tc_buf_json_text(out, "hold", item->verdict.hold_name);
     if (item->verdict.frame_count)
         add_frames(out, item, d);
 }
