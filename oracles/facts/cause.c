@@ -2,6 +2,7 @@
 #include "cause.h"
 
 #include "log_line.h"
+#include "proxy/base/characters.h"
 #include "proxy/base/random.h"
 
 #include <stdio.h>

@@ -36,22 +36,6 @@ static bool is_one_of(const char *word, size_t len, const char *const *list)
     return false;
 }
 
-void tc_log_clean(struct tc_slice line, char *to, size_t size)
-{
-    size_t len = 0;
-    for (size_t i = 0; i < line.len && len + 1 < size; i++) {
-        if (line.data[i] == '\033' && i + 1 < line.len && line.data[i + 1] == '[') {
-            while (i < line.len && !tc_is_letter((char)line.data[i]))
-                i++;
-        } else {
-            to[len++] = (char)(line.data[i] < ' ' || line.data[i] == 0x7f ? ' ' : line.data[i]);
-        }
-    }
-    while (len > 0 && to[len - 1] == ' ')
-        len--;
-    to[len] = 0;
-}
-
 const char *tc_log_find_location(const char *text)
 {
     for (const char *colon = strchr(text, ':'); colon; colon = strchr(colon + 1, ':')) {

@@ -14,10 +14,6 @@ struct tc_log_line {
     char message[TC_LOG_LINE_SIZE]; /* of a structured line: its message, then ": " and its error if it has one */
 };
 
-/* Copies the line's beginning without colours and trailing spaces. Control characters become spaces. `size` >= 1. `to`
- * may be the line itself. */
-void tc_log_clean(struct tc_slice line, char *to, size_t size);
-
 /* Reads a clean line. One of an unknown format is all message. */
 void tc_log_split(const char *text, struct tc_log_line *line);
 

@@ -33,3 +33,19 @@ uint8_t *tc_utf8_put(uint8_t *out, uint32_t c)
         *out++ = (uint8_t)(0x80 | ((c >> (6 * i)) & 0x3f));
     return out;
 }
+
+void tc_log_clean(struct tc_slice line, char *to, size_t size)
+{
+    size_t len = 0;
+    for (size_t i = 0; i < line.len && len + 1 < size; i++) {
+        if (line.data[i] == '\033' && i + 1 < line.len && line.data[i + 1] == '[') {
+            while (i < line.len && !tc_is_letter((char)line.data[i]))
+                i++;
+        } else {
+            to[len++] = (char)(line.data[i] < ' ' || line.data[i] == 0x7f ? ' ' : line.data[i]);
+        }
+    }
+    while (len > 0 && to[len - 1] == ' ')
+        len--;
+    to[len] = 0;
+}

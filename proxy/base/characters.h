@@ -1,4 +1,4 @@
-/* ASCII in any locale, hexadecimal digits and UTF-8. */
+/* ASCII in any locale, hexadecimal digits, UTF-8, and a terminal's colours. */
 #ifndef TC_CHARACTERS_H
 #define TC_CHARACTERS_H
 
@@ -37,5 +37,9 @@ size_t tc_utf8_read(const uint8_t *at, size_t len, uint32_t *c);
 
 /* Writes at most four bytes, and returns their end. */
 uint8_t *tc_utf8_put(uint8_t *out, uint32_t c);
+
+/* Copies the line's beginning without colours and trailing spaces. Control characters become spaces. `size` >= 1. `to`
+ * may be the line itself. */
+void tc_log_clean(struct tc_slice line, char *to, size_t size);
 
 #endif

@@ -66,6 +66,18 @@ void tc_writer_u64le(struct tc_writer *w, uint64_t value);
 void tc_writer_varint(struct tc_writer *w, uint64_t value);
 void tc_writer_slice(struct tc_writer *w, struct tc_slice bytes);
 
+/* Reads a varint of at most `len_max` ≤ 10 bytes. Returns its length; 0: it is not complete; -1: it is longer. */
+static inline int tc_varint_read(struct tc_slice in, size_t len_max, uint64_t *value)
+{
+    *value = 0;
+    for (size_t i = 0; i < len_max && i < in.len; i++) {
+        *value |= (uint64_t)(in.data[i] & 0x7f) << (7 * i);
+        if (in.data[i] < 0x80)
+            return (int)i + 1;
+    }
+    return in.len < len_max ? 0 : -1;
+}
+
 /* Writes a varint where the caller has room for it, ten bytes at most. Returns its length. */
 size_t tc_varint_write(uint8_t *at, uint64_t value);
 

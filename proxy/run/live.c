@@ -156,10 +156,7 @@ static void halt_script(void *self)
 /* Records the wall-clock time, so that the observations can be compared with a capture. */
 static void record_wall_time(const struct tc_run *run)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    tc_recorder_wall(run->recorder, tc_live_now_ns(run->nodes.live),
-                     (uint64_t)now.tv_sec * UINT64_C(1000000000) + (uint64_t)now.tv_nsec);
+    tc_recorder_wall(run->recorder, tc_live_now_ns(run->nodes.live), tc_clock_ns(CLOCK_REALTIME));
 }
 
 /* Without a phase before the attack, a simulated run is attacked from its first message on. Its replay in the live

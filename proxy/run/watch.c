@@ -9,17 +9,10 @@
 #define TURN_MS     100
 #define PROGRESS_NS UINT64_C(250000000)
 
-static uint64_t read_clock(clockid_t clock)
-{
-    struct timespec now;
-    clock_gettime(clock, &now);
-    return (uint64_t)now.tv_sec * UINT64_C(1000000000) + (uint64_t)now.tv_nsec;
-}
-
 /* The world's time is that of its last packet, and stands still in a silent cluster. */
 static uint64_t get_present_ns(const struct tc_run *run, const struct tc_capture_counts *counts)
 {
-    const uint64_t last_ns = run->world->now_ns(run), wall_ns = read_clock(CLOCK_REALTIME);
+    const uint64_t last_ns = run->world->now_ns(run), wall_ns = tc_clock_ns(CLOCK_REALTIME);
     return counts->packets > 0 && wall_ns > counts->first_ns + last_ns ? wall_ns - counts->first_ns : last_ns;
 }
 
@@ -27,11 +20,11 @@ static int watch_interface(struct tc_run *run, struct tc_capture_live *live, str
                            const struct tc_capture_counts *counts, struct tc_error *err)
 {
     const struct tc_sink sink = tc_run_sink(run);
-    uint64_t duration_ns = run->request->check->duration_ns, began_ns = read_clock(CLOCK_MONOTONIC),
+    uint64_t duration_ns = run->request->check->duration_ns, began_ns = tc_clock_ns(CLOCK_MONOTONIC),
              shown_ns = began_ns;
     int result = 0;
     while (result == 0 && !tc_run_is_interrupted(NULL) && tc_screen_is_read()) { /* nothing else may end the run */
-        uint64_t now_ns = read_clock(CLOCK_MONOTONIC);
+        uint64_t now_ns = tc_clock_ns(CLOCK_MONOTONIC);
         if (now_ns - began_ns >= duration_ns)
             break;
         if (now_ns - shown_ns >= PROGRESS_NS) {

@@ -2,6 +2,8 @@
  * counts as a message, because a field may quote data from a client. */
 #include "lines_log.h"
 
+#include "proxy/base/characters.h"
+
 #include <ctype.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -29,23 +31,6 @@ static void set_field(const struct tc_log_field *fields, size_t count, const cha
 }
 
 /* ---- text ---- */
-
-/* Copies the line without colours (ESC [ … letter) and control characters. */
-static void copy_printable(struct tc_slice line, char out[static TEXT_MAX])
-{
-    size_t used = 0;
-    for (size_t i = 0; i < line.len && used < TEXT_MAX - 1; i++) {
-        if (line.data[i] == 0x1b && i + 1 < line.len && line.data[i + 1] == '[') {
-            for (i += 2; i < line.len && !isalpha(line.data[i]); i++)
-                ;
-            continue;
-        }
-        out[used++] = line.data[i] < 0x20 ? ' ' : (char)line.data[i];
-    }
-    while (used > 0 && out[used - 1] == ' ')
-        used--;
-    out[used] = '\0';
-}
 
 /* The length of "[2026-12-18|10:00:00.000] ", or 0. */
 static size_t get_bracket_len(const char *text)
@@ -221,7 +206,7 @@ static int read_line(struct tc_slice line, int depth, struct tc_log_line *out, c
     static const char *const messages[] = {"_msg", "message", "msg", NULL}, *const wraps[] = {"log", "MESSAGE", NULL};
     char text[TEXT_MAX];
     json_error_t why;
-    copy_printable(line, text);
+    tc_log_clean(line, text, TEXT_MAX);
     const char *own = skip_prefixes(text), *head = is_fatal_error(own) ? NULL : find_head(text, &out->level);
     if (!head || out->level) {
         if (head)

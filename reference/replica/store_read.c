@@ -1,4 +1,5 @@
 /* Fast reading of operations and results: an oracle reads all of a run. */
+#include "proxy/base/cursor.h"
 #include "store.h"
 
 /* The content of one field of a packed message. */
@@ -9,16 +10,8 @@ struct field {
 
 static bool read_number(struct tc_slice *in, uint64_t *number)
 {
-    *number = 0;
-    for (unsigned shift = 0; shift < 64 && in->len > 0; shift += 7) {
-        const uint8_t byte = *in->data;
-        in->data++;
-        in->len--;
-        *number |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80)
-            return true;
-    }
-    return false;
+    const int len = tc_varint_read(*in, 10, number);
+    return len > 0 && tc_slice_take(in, (size_t)len).len > 0;
 }
 
 /* Reads the next field. Returns its tag (number and wire type), 0 at the end, or -1 if the field is neither a varint

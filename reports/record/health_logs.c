@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "oracles/facts/log_line.h"
+#include "proxy/base/characters.h"
 #include "proxy/base/random.h"
 #include "proxy/base/words.h"
 

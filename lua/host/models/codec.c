@@ -222,15 +222,8 @@ struct decoder {
 
 bool tc_model_take_varint(struct tc_slice *in, uint64_t *number)
 {
-    *number = 0;
-    for (size_t i = 0; i < in->len && i < 10; i++) {
-        *number |= (uint64_t)(in->data[i] & 0x7f) << (7 * i);
-        if (in->data[i] < 0x80) {
-            *in = (struct tc_slice){in->data + i + 1, in->len - i - 1};
-            return i == 0 || in->data[-1] != 0;
-        }
-    }
-    return false;
+    const int len = tc_varint_read(*in, 10, number);
+    return len > 0 && (tc_slice_take(in, (size_t)len).data[len - 1] != 0 || len == 1);
 }
 
 /* Takes the next field if it has this number and wire type. Then *value is the varint, or the length of *content. */

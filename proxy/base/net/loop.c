@@ -36,8 +36,13 @@ struct tc_loop {
 
 uint64_t tc_loop_clock_ns(void)
 {
+    return tc_clock_ns(CLOCK_MONOTONIC);
+}
+
+uint64_t tc_clock_ns(int clock)
+{
     struct timespec ts;
-    clock_gettime(CLOCK_MONOTONIC, &ts);
+    clock_gettime(clock, &ts);
     return (uint64_t)ts.tv_sec * UINT64_C(1000000000) + (uint64_t)ts.tv_nsec;
 }
 

@@ -72,6 +72,8 @@ uint64_t tc_loop_now_ns(const struct tc_loop *loop);
 
 /* The current time, read from the clock. */
 uint64_t tc_loop_clock_ns(void);
+/* The same of any clock of clock_gettime. */
+uint64_t tc_clock_ns(int clock);
 
 /* Reads the clock and makes it the loop's time. */
 uint64_t tc_loop_refresh_ns(struct tc_loop *loop);

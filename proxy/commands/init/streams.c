@@ -2,6 +2,7 @@
 #include "host.h"
 
 #include "proxy/base/net/listen_link.h"
+#include "proxy/base/net/loop.h"
 #include "proxy/nodes/sockets/survey.h"
 #include "proxy/wire/http/http.h"
 #include "proxy/worlds/capture/calls.h"
@@ -155,9 +156,7 @@ static int take_segment(void *self, const struct tc_capture_segment *segment)
 
 static double read_clock_s(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
+    return (double)tc_loop_clock_ns() / 1e9;
 }
 
 static int capture_links(struct collector *c, double duration_s, struct tc_error *err)

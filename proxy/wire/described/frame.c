@@ -11,7 +11,6 @@
 
 #include <string.h>
 
-#define VARINT_MAX  5 /* bytes of a length: more is longer than any frame */
 #define RAW_PIECE   65536
 #define FIRST_PIECE 1024 /* bytes that a function gets first, since most need only a head */
 
@@ -31,19 +30,6 @@ static void write_number(uint8_t *at, size_t bytes, bool little, uint64_t value)
         at[little ? i : bytes - 1 - i] = (uint8_t)(value >> (8 * i));
 }
 
-int tc_varint_read(struct tc_slice in, uint64_t *value)
-{
-    *value = 0;
-    for (size_t i = 0; i < VARINT_MAX; i++) {
-        if (i >= in.len)
-            return 0;
-        *value |= (uint64_t)(in.data[i] & 0x7f) << (7 * i);
-        if (!(in.data[i] & 0x80))
-            return (int)i + 1;
-    }
-    return -1;
-}
-
 /* The size of everything up to the payload, and of the whole frame. */
 static inline int64_t measure_length(const struct tc_frame_shape *shape, struct tc_slice in, size_t *front)
 {
@@ -52,7 +38,8 @@ static inline int64_t measure_length(const struct tc_frame_shape *shape, struct 
     if (in.len < shape->before + (shape->kind == TC_FRAME_VARINT ? 1 : size))
         return TC_FRAME_PARTIAL;
     if (shape->kind == TC_FRAME_VARINT) {
-        const int got = tc_varint_read((struct tc_slice){in.data + shape->before, in.len - shape->before}, &length);
+        const int got = tc_varint_read((struct tc_slice){in.data + shape->before, in.len - shape->before},
+                                       TC_LENGTH_VARINT_MAX, &length);
         if (got <= 0)
             return got == 0 ? TC_FRAME_PARTIAL : TC_FRAME_MALFORMED;
         size = (size_t)got;

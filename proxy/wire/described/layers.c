@@ -17,7 +17,7 @@ static bool equals_text(const char *text, struct tc_slice bytes)
 static int take_prefixed(struct tc_slice *payload, struct tc_slice *out)
 {
     uint64_t length;
-    const int size = tc_varint_read(*payload, &length);
+    const int size = tc_varint_read(*payload, TC_LENGTH_VARINT_MAX, &length);
     if (size <= 0 || length > payload->len - (size_t)size)
         return TC_EMALFORMED;
     *out = (struct tc_slice){payload->data + size, (size_t)length};

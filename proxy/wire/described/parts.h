@@ -61,8 +61,7 @@ size_t tc_described_head(const struct tc_protocol *self, struct tc_slice frame);
 /* tc_protocol.path of a call. */
 struct tc_slice tc_described_path(const struct tc_protocol *self, struct tc_slice frame);
 
-/* A length in groups of seven bits. Its size; 0: not complete; -1: malformed. And writes one, of 10 bytes at most. */
-int tc_varint_read(struct tc_slice in, uint64_t *value);
+#define TC_LENGTH_VARINT_MAX 5 /* bytes of a length: more is longer than any frame */
 
 /* Finds the payload of a frame and what stands around it. TC_EMALFORMED, TC_ELIMIT. */
 int tc_parts_open(struct tc_described *p, struct tc_slice frame, struct tc_arena *arena, struct tc_parts *parts);

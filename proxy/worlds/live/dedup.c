@@ -84,12 +84,10 @@ static enum tc_execution_origin classify_after_gap(struct tc_live_dedup *dedup, 
 static void observe_time(struct tc_live *live, const struct tc_observation *execution)
 {
     struct tc_observation o = {.kind = TC_OBS_CLOCK, .node = execution->node, .peer = TC_NODE_NONE, .text = ""};
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
     o.time_ns = execution->time_ns;
     o.clock.sequence = execution->executed.sequence;
     o.clock.carried_ns = execution->executed.time_ns;
-    o.clock.true_ns = now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
+    o.clock.true_ns = (int64_t)tc_clock_ns(CLOCK_REALTIME);
     tc_backlog_flush(&live->backlog, &live->config.sink);
     live->config.sink.observe(live->config.sink.self, &o);
 }

@@ -2,6 +2,8 @@
  * each run. So a line counts only if it came just before the end, and the replica has never outlived one like it. */
 #include "last_words.h"
 
+#include "proxy/base/characters.h"
+
 #include <signal.h>
 #include <string.h>
 

@@ -104,10 +104,8 @@ void tc_live_links_set(struct tc_live *live, uint16_t to, enum tc_live_port_stat
 
 static uint64_t read_processor_ns(const struct tc_live *live)
 {
-    struct timespec used = {0};
-    if (!live->config.is_clock_exact) /* in virtual time a survey takes none */
-        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
-    return (uint64_t)used.tv_sec * UINT64_C(1000000000) + (uint64_t)used.tv_nsec;
+    /* In virtual time a survey takes none. */
+    return live->config.is_clock_exact ? 0 : tc_clock_ns(CLOCK_THREAD_CPUTIME_ID);
 }
 
 /* Returns the processor time that it took. */

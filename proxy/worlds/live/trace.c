@@ -20,6 +20,7 @@
 #include "trace.h"
 
 #include "oracles/facts/log_line.h"
+#include "proxy/base/characters.h"
 #include "proxy/base/words.h"
 
 #include <ctype.h>

@@ -13,6 +13,7 @@
 
 #include "oracles/judge/causes.h"
 #include "oracles/judge/live.h"
+#include "proxy/base/net/loop.h"
 #include "proxy/run/run.h"
 #include "proxy/run/session/guard.h"
 #include "proxy/run/session/trial_greedy.h"
@@ -164,9 +165,7 @@ json_t *tc_trials_measure(const struct tc_job *job, struct tc_error *err)
 /* Processor time of this process, so that the load of the machine does not change the measured speed. */
 static uint64_t read_busy_ns(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
-    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+    return tc_clock_ns(CLOCK_PROCESS_CPUTIME_ID);
 }
 
 /* The number of the strategy's earlier runs. For the strategy performance it encodes the greedy search's actions. */
