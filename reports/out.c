@@ -140,11 +140,9 @@ bool tc_out_has_room(const char *dir, const char *name, uint64_t bytes)
 static bool has_files(const char *folder)
 {
     bool found = false;
-    DIR *files = opendir(folder);
+    TC_AUTO_DIR files = opendir(folder);
     for (struct dirent *entry; files && !found && (entry = readdir(files));)
         found = entry->d_name[0] != '.';
-    if (files)
-        closedir(files);
     return found;
 }
 

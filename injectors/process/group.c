@@ -91,15 +91,12 @@ void tc_process_group_close_others(const struct tc_process_group *group, int fir
 static bool has_listener(const char *table, uint16_t port)
 {
     char line[256], local[8], state[4];
-    bool is_found = false;
-    FILE *file = fopen(table, "re");
-    if (!file)
-        return false;
-    while (!is_found && fgets(line, sizeof line, file))
-        is_found = sscanf(line, "%*s %*[0-9A-F]:%7s %*s %3s", local, state) == 2 && strtoul(local, NULL, 16) == port &&
-                   strcmp(state, "0A") == 0;
-    (void)fclose(file);
-    return is_found;
+    TC_AUTO_FILE file = fopen(table, "re");
+    while (file && fgets(line, sizeof line, file))
+        if (sscanf(line, "%*s %*[0-9A-F]:%7s %*s %3s", local, state) == 2 && strtoul(local, NULL, 16) == port &&
+            strcmp(state, "0A") == 0)
+            return true;
+    return false;
 }
 
 static bool is_missing(uint16_t port)

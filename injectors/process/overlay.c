@@ -201,7 +201,7 @@ static bool make_directory(const struct entry *entry)
 static bool rebuild_directory(struct builder *b, const char *directory)
 {
     struct entry entry;
-    DIR *listing = opendir(*directory ? directory : "/");
+    TC_AUTO_DIR listing = opendir(*directory ? directory : "/");
     if (!listing)
         return false;
     for (const struct dirent *row; (row = readdir(listing));) {
@@ -216,7 +216,6 @@ static bool rebuild_directory(struct builder *b, const char *directory)
                   !(has_mounts_below(b, entry.source) ? rebuild_directory(b, entry.source) : mount_overlay(b, &entry))))
             mount_read_only(&entry);
     }
-    closedir(listing);
     return true;
 }
 
@@ -234,17 +233,14 @@ static void mount_sockets(const struct builder *b)
 {
     char line[512], path[PATH_MAX];
     struct entry entry;
-    FILE *table = fopen("/proc/self/net/unix", "re");
-    if (!table)
-        return;
-    while (fgets(line, sizeof line, table)) {
+    TC_AUTO_FILE table = fopen("/proc/self/net/unix", "re");
+    while (table && fgets(line, sizeof line, table)) {
         const char *bound = strstr(line, " /");
         line[strcspn(line, "\n")] = '\0';
         if (bound && realpath(bound + 1, path) && tc_is_inside(path, b->from) && find_entry(b, path, "", &entry) &&
             S_ISSOCK(entry.st.st_mode) && !is_mount_point(entry.view))
             mount_read_only(&entry);
     }
-    fclose(table);
 }
 
 static bool mount_copy(struct builder *b)

@@ -138,7 +138,7 @@ static void close_connections(pid_t pid, void *self)
     char path[32];
     snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
     const int process = pidfd_open(pid, 0);
-    DIR *descriptors = process >= 0 ? opendir(path) : NULL;
+    TC_AUTO_DIR descriptors = process >= 0 ? opendir(path) : NULL;
     if (!descriptors && errno == EACCES)
         report->status = errno;
     for (const struct dirent *entry; descriptors && (entry = readdir(descriptors));) {
@@ -152,8 +152,6 @@ static void close_connections(pid_t pid, void *self)
         report->is_effective |= is_connection(copy) && shutdown(copy, SHUT_RDWR) == 0;
         close(copy);
     }
-    if (descriptors)
-        closedir(descriptors);
     tc_files_close(process);
 }
 

@@ -77,10 +77,8 @@ struct relation {
 static size_t list_processes(struct relation *list, size_t max)
 {
     size_t count = 0;
-    DIR *proc = opendir("/proc");
-    if (!proc)
-        return 0;
-    for (struct dirent *entry; count < max && (entry = readdir(proc));) {
+    TC_AUTO_DIR proc = opendir("/proc");
+    for (struct dirent *entry; proc && count < max && (entry = readdir(proc));) {
         char path[64], text[512];
         const long pid = strtol(entry->d_name, NULL, 10);
         if (pid <= 0)
@@ -92,7 +90,6 @@ static size_t list_processes(struct relation *list, size_t max)
         if (name_end && sscanf(name_end + 1, " %*c %d", &parent) == 1)
             list[count++] = (struct relation){(pid_t)pid, (pid_t)parent};
     }
-    closedir(proc);
     return count;
 }
 

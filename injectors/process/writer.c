@@ -1,5 +1,7 @@
 #include "writer.h"
 
+#include "proxy/base/files/files.h"
+
 #include <ctype.h>
 #include <dirent.h>
 #include <fcntl.h>
@@ -19,10 +21,8 @@ static bool has_file_open(pid_t pid, const char *suffix)
     const size_t len = strlen(suffix);
     bool has_file = false;
     (void)snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
-    DIR *descriptors = opendir(path);
-    if (!descriptors)
-        return false;
-    for (const struct dirent *entry; !has_file && (entry = readdir(descriptors));) {
+    TC_AUTO_DIR descriptors = opendir(path);
+    for (const struct dirent *entry; descriptors && !has_file && (entry = readdir(descriptors));) {
         const ssize_t got = readlinkat(dirfd(descriptors), entry->d_name, path, sizeof path);
         if (got <= (ssize_t)len)
             continue;
@@ -31,7 +31,6 @@ static bool has_file_open(pid_t pid, const char *suffix)
                    fstatat(dirfd(descriptors), entry->d_name, &link, AT_SYMLINK_NOFOLLOW) == 0 &&
                    link.st_mode & S_IWUSR;
     }
-    closedir(descriptors);
     return has_file;
 }
 
@@ -57,10 +56,8 @@ static int find_node(const pid_t *pids, size_t count, pid_t pid)
 int tc_process_find_writer(const pid_t *pids, size_t count, const char *suffix)
 {
     int writer = -1, named = -1;
-    DIR *all = opendir("/proc");
-    if (!all)
-        return -1;
-    for (const struct dirent *entry; writer < 0 && (entry = readdir(all));) {
+    TC_AUTO_DIR all = opendir("/proc");
+    for (const struct dirent *entry; all && writer < 0 && (entry = readdir(all));) {
         const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
         const int node = pid > 0 ? find_node(pids, count, pid) : -1;
         if (node >= 0 && has_file_open(pid, suffix))
@@ -68,6 +65,5 @@ int tc_process_find_writer(const pid_t *pids, size_t count, const char *suffix)
         if (node >= 0 && has_number(suffix, pid))
             named = node;
     }
-    closedir(all);
     return writer >= 0 ? writer : named;
 }

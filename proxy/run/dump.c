@@ -113,11 +113,9 @@ static bool has_printed_stacks(const struct tc_snapshot_process *p, const char *
 {
     char line[256];
     bool is_found = false;
-    FILE *in = fopen(path, "re");
+    TC_AUTO_FILE in = fopen(path, "re");
     while (in && !is_found && fgets(line, sizeof line, in))
         is_found = strstr(line, p->runtime == TC_RUNTIME_GO ? "goroutine " : "Full thread dump") != NULL;
-    if (in)
-        fclose(in);
     if (!is_found)
         print_line("note", "the runtime printed no stacks of its own");
     return is_found;

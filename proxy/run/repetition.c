@@ -1,5 +1,6 @@
 #include "repetition.h"
 
+#include "proxy/base/files/files.h"
 #include "reports/record/line.h"
 #include "reports/virtual.h"
 
@@ -44,7 +45,8 @@ static const char *read_hashed_line(FILE *file, char **line, size_t *size, uint6
 /* False: one of the files does not exist. */
 static bool find_difference(const struct tc_repetition *r, struct difference *d)
 {
-    FILE *then = open_observations(r->then_dir), *now = open_observations(r->now_dir);
+    TC_AUTO_FILE then = open_observations(r->then_dir);
+    TC_AUTO_FILE now = open_observations(r->now_dir);
     char *then_buffer = NULL, *now_buffer = NULL;
     size_t then_size = 0, now_size = 0;
     d->line = 0;
@@ -61,10 +63,6 @@ static bool find_difference(const struct tc_repetition *r, struct difference *d)
     }
     free(then_buffer);
     free(now_buffer);
-    if (then)
-        fclose(then);
-    if (now)
-        fclose(now);
     return then && now;
 }
 

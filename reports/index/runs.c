@@ -216,7 +216,6 @@ int tc_index_runs_read(const char *out_dir, struct tc_index_runs *runs, struct t
 void tc_index_runs_free(struct tc_index_runs *runs)
 {
     json_decref(runs->list);
-    if (runs->_lock >= 0)
-        close(runs->_lock);
+    tc_files_close(runs->_lock);
     *runs = (struct tc_index_runs){._lock = -1};
 }

@@ -1,6 +1,7 @@
 #include "scan.h"
 
 #include "proxy/base/array.h"
+#include "proxy/base/files/files.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -55,13 +56,11 @@ static bool scan_group(const char *out_dir, const char *group, size_t count_max,
     char parent[1100];
     bool ok = true;
     snprintf(parent, sizeof parent, "%s/%s", out_dir, group);
-    DIR *list = opendir(parent);
+    TC_AUTO_DIR list = opendir(parent);
     for (struct dirent *entry; list && ok && scan->count < count_max && (entry = readdir(list));)
         if (entry->d_type != DT_LNK && entry->d_type != DT_REG &&
             (has_time(entry->d_name) || strcmp(entry->d_name, "merged") == 0))
             ok = add_found(scan, parent, group, entry->d_name);
-    if (list)
-        closedir(list);
     return ok;
 }
 
@@ -76,13 +75,12 @@ int tc_index_scan(const char *out_dir, size_t count_max, struct tc_index_scan *s
 {
     bool ok = true;
     *scan = (struct tc_index_scan){0};
-    DIR *list = opendir(out_dir);
+    TC_AUTO_DIR list = opendir(out_dir);
     if (!list)
         return tc_error_set(err, TC_EIO, "%s: %s", out_dir, strerror(errno));
     for (struct dirent *entry; ok && (entry = readdir(list));)
         if (entry->d_name[0] != '.' && entry->d_type != DT_REG)
             ok = scan_group(out_dir, entry->d_name, count_max, scan);
-    closedir(list);
     if (!ok)
         return tc_error_set(err, TC_EMEMORY, "%s: no memory for the names of its runs", out_dir);
     if (scan->count > 0)

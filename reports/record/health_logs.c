@@ -11,6 +11,7 @@
 
 #include "oracles/facts/log_line.h"
 #include "proxy/base/characters.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/random.h"
 #include "proxy/base/words.h"
 
@@ -96,14 +97,12 @@ static uint64_t find_end_ns(const json_t *result)
 /* The offset of the replica's first line that was read at or after this time; UINT64_MAX: there is none. */
 static uint64_t find_offset(const char *dir, uint32_t node, uint64_t time_ns)
 {
-    FILE *file = open_log(dir, "times.tsv");
+    TC_AUTO_FILE file = open_log(dir, "times.tsv");
     uint64_t offset = UINT64_MAX;
     char line[96], *at;
     while (file && offset == UINT64_MAX && fgets(line, sizeof line, file))
         if (strtoull(line, &at, 10) >= time_ns && strtoull(at, &at, 10) == node)
             offset = strtoull(at, NULL, 10);
-    if (file)
-        fclose(file);
     return offset;
 }
 
@@ -111,7 +110,7 @@ static uint64_t find_offset(const char *dir, uint32_t node, uint64_t time_ns)
 static void read_log(const char *dir, uint32_t node, uint64_t end_ns, struct shapes *usual, struct quote *quote)
 {
     char line[LINE_SIZE];
-    FILE *file = open_node_log(dir, node);
+    TC_AUTO_FILE file = open_node_log(dir, node);
     if (!file)
         return;
     const uint64_t size = fseeko(file, 0, SEEK_END) == 0 ? (uint64_t)ftello(file) : 0;
@@ -132,7 +131,6 @@ static void read_log(const char *dir, uint32_t node, uint64_t end_ns, struct sha
             usual->hashes[usual->count++] = hash_shape(line);
         }
     }
-    fclose(file);
 }
 
 static bool has_fallen_behind(const json_t *result, const json_t *row)
@@ -296,7 +294,7 @@ static json_t *write_warning(const struct warning *warning)
 
 void tc_health_list_warnings(json_t *result, const char *dir)
 {
-    FILE *times = open_log(dir, "times.tsv");
+    TC_AUTO_FILE times = open_log(dir, "times.tsv");
     if (!times)
         return;
     struct warnings *warnings = calloc(1, sizeof *warnings);
@@ -309,5 +307,4 @@ void tc_health_list_warnings(json_t *result, const char *dir)
         tc_json_set(result, "log_warnings", list);
     }
     free(warnings);
-    fclose(times);
 }

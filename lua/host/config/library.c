@@ -3,6 +3,7 @@
 #include "suite.h"
 
 #include "lua/host/api/internal.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/order.h"
 #include <dirent.h>
 #include <errno.h>
@@ -31,28 +32,22 @@ static int names_add(const char *lua_dir, const char *subfolder, struct names *n
 {
     char folder[512];
     snprintf(folder, sizeof folder, "%s/%s", lua_dir, subfolder);
-    DIR *dir = opendir(folder);
+    TC_AUTO_DIR dir = opendir(folder);
     if (!dir)
         return TC_EIO;
-    int rc = 0;
-    for (struct dirent *entry; !rc && (entry = readdir(dir));) {
+    for (struct dirent *entry; (entry = readdir(dir));) {
         size_t len = strlen(entry->d_name);
         if (len <= 4 || strcmp(entry->d_name + len - 4, ".lua") != 0)
             continue;
-        if (names->count == FILES_MAX) {
-            rc = TC_ELIMIT;
-            break;
-        }
-        char *name = strndup(entry->d_name, len - 4);
-        if (!name)
-            rc = TC_EMEMORY;
-        else
-            names->items[names->count++] = name;
+        if (names->count == FILES_MAX)
+            return TC_ELIMIT;
+        if (!(names->items[names->count] = strndup(entry->d_name, len - 4)))
+            return TC_EMEMORY;
+        names->count++;
     }
-    closedir(dir);
     if (names->count)
         qsort(names->items, names->count, sizeof names->items[0], tc_compare_texts);
-    return rc;
+    return 0;
 }
 
 /* The conformance tests are attacks in a folder of their own. */

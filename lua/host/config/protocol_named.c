@@ -1,5 +1,6 @@
 /* Protocols by name, and what attacks can do with them. */
 #include "protocol_read.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/names.h"
 #include "proxy/base/words.h"
 
@@ -141,14 +142,12 @@ void tc_protocol_each(const char *lua_dir, const char *kind,
     char folder[TC_PATH_MAX], names[FILES_MAX][TC_NAME_MAX + 4];
     size_t count = 0;
     snprintf(folder, sizeof folder, "%s/%s", lua_dir, kind);
-    DIR *dir = opendir(folder);
+    TC_AUTO_DIR dir = opendir(folder);
     for (const struct dirent *entry; dir && count < FILES_MAX && (entry = readdir(dir));) {
         const size_t len = strlen(entry->d_name);
         if (len > 4 && len < sizeof names[0] && strcmp(entry->d_name + len - 4, ".lua") == 0)
             snprintf(names[count++], sizeof names[0], "%s", entry->d_name);
     }
-    if (dir)
-        closedir(dir);
     qsort(names, count, sizeof names[0], compare_names);
     for (size_t i = 0; i < count; i++) {
         if (strcmp(kind, "families") == 0)

@@ -28,6 +28,18 @@ int tc_files_fail(const char *path, int reason, struct tc_error *err)
 
 /* ---- files ---- */
 
+void tc_files_close_file(FILE **file)
+{
+    if (*file)
+        (void)fclose(*file);
+}
+
+void tc_files_close_dir(DIR **dir)
+{
+    if (*dir)
+        (void)closedir(*dir);
+}
+
 ssize_t tc_files_read(const char *path, void *bytes, size_t size)
 {
     const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -152,10 +164,8 @@ static char *read_listing(const char *dir)
 {
     char path[PATH_MAX], *text = NULL;
     size_t size = 0;
-    FILE *mark = fopen(locate_mark(dir, path), "re");
+    TC_AUTO_FILE mark = fopen(locate_mark(dir, path), "re");
     const bool has_text = mark && getdelim(&text, &size, '\0', mark) > 0, is_open = mark && !has_text && feof(mark);
-    if (mark)
-        (void)fclose(mark);
     if (has_text)
         return text;
     free(text);

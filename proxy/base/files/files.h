@@ -11,7 +11,9 @@
 
 #include "proxy/base/error.h"
 
+#include <dirent.h>
 #include <fts.h>
+#include <stdio.h>
 
 #define TC_FILES_MARK ".made-by-turncoat"
 /* What a gate may have put into a directory before its run claims it. */
@@ -78,6 +80,13 @@ int tc_files_write_all(int fd, const char **bytes, size_t *len);
 
 /* Closes a descriptor, unless it is negative. */
 void tc_files_close(int fd);
+
+/* `TC_AUTO_FILE file = fopen(…);` declares a pointer that is closed at the end of its block, unless it is NULL. It is
+ * for reading, since an error of closing is lost. A Lua error skips that. */
+#define TC_AUTO_FILE __attribute__((cleanup(tc_files_close_file))) FILE *
+#define TC_AUTO_DIR  __attribute__((cleanup(tc_files_close_dir))) DIR *
+void tc_files_close_file(FILE **file);
+void tc_files_close_dir(DIR **dir);
 
 /* The error for a path that could not be made or written, with errno `reason`. */
 int tc_files_fail(const char *path, int reason, struct tc_error *err);

@@ -53,12 +53,8 @@ bool tc_command_names_interchange(const struct tc_arguments *arguments)
     /* A pipe can be read only once. A capture that comes through one has --cluster, unless it is a run's. */
     if (!S_ISREG(status.st_mode))
         return S_ISFIFO(status.st_mode) && !has_ending(path, ".pcap");
-    FILE *file = fopen(path, "rbe");
-    if (!file)
-        return false;
-    const bool is_read = fscanf(file, " %4s", start) == 1;
-    (void)fclose(file);
-    return is_read && (start[0] == '{' || strcmp(start, "\xef\xbb\xbf{") == 0);
+    TC_AUTO_FILE file = fopen(path, "rbe");
+    return file && fscanf(file, " %4s", start) == 1 && (start[0] == '{' || strcmp(start, "\xef\xbb\xbf{") == 0);
 }
 
 static int refuse_options(const struct tc_arguments *a, struct tc_error *err)

@@ -113,12 +113,10 @@ static void find_latest(const struct tc_gate_files *g, char dir[static PATH_MAX]
     (void)snprintf(name, sizeof name, "gate-%s", g->suite.name);
     tc_out_safe_name(name, safe, sizeof safe);
     (void)snprintf(gates, sizeof gates, "%s/%s", tc_arguments_text(g->a, TC_OPTION_OUT, "out"), safe);
-    DIR *listing = find_time(gates, "latest") > 0 ? NULL : opendir(gates);
+    TC_AUTO_DIR listing = find_time(gates, "latest") > 0 ? NULL : opendir(gates);
     for (const struct dirent *entry = listing ? readdir(listing) : NULL; entry; entry = readdir(listing))
         if (entry->d_name[0] == '2' && !strstr(entry->d_name, "-shard-") && strverscmp(entry->d_name, newest) > 0)
             snprintf(newest, sizeof newest, "%s", entry->d_name);
-    if (listing)
-        closedir(listing);
     const char *whole = newest[0] ? newest : "latest";
     snprintf(dir, PATH_MAX, "%s/%s", gates, find_time(gates, "merged") > find_time(gates, whole) ? "merged" : whole);
 }

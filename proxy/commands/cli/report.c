@@ -95,7 +95,7 @@ static int add_results_below(struct shards *s, const char *dir, struct tc_error 
     const size_t before = s->count;
     bool has_shards = false, has_newer = false;
     int status = 0;
-    DIR *list = opendir(dir);
+    TC_AUTO_DIR list = opendir(dir);
     if (!list)
         return tc_error_set(err, errno == ENOENT ? TC_ENOT_FOUND : TC_EIO, "%s: %s", dir, strerror(errno));
     (void)follow_link(dir, "latest", latest);
@@ -107,7 +107,6 @@ static int add_results_below(struct shards *s, const char *dir, struct tc_error 
         has_shards = true;
         has_newer |= strncmp(name, latest, strcspn(name, "-")) > 0;
     }
-    closedir(list);
     qsort(s->list + before, s->count - before, sizeof *s->list, compare_shards);
     snprintf(path, sizeof path, "%s/latest", dir);
     if (status == 0 && !has_newer && has_result(path))

@@ -105,7 +105,7 @@ static void add_ports(int pid, const char *table, const struct tc_processes *oth
     char path[64], line[256];
     const unsigned wanted = table[0] == 't' ? LISTENING : UNCONNECTED;
     snprintf(path, sizeof path, "/proc/%d/net/%s", pid, table);
-    FILE *file = fopen(path, "re");
+    TC_AUTO_FILE file = fopen(path, "re");
     while (file && fgets(line, sizeof line, file)) {
         unsigned local, state, inode;
         size_t holders;
@@ -113,8 +113,6 @@ static void add_ports(int pid, const char *table, const struct tc_processes *oth
             state == wanted && !(others && tc_processes_holders(others, inode, &holders)))
             ports->bits[(uint16_t)local / 8] |= (uint8_t)(1u << local % 8);
     }
-    if (file)
-        fclose(file);
 }
 
 static void read_ports(uint16_t node, bool is_udp, const struct tc_processes *others, struct ports *ports)
@@ -181,19 +179,16 @@ pid_t tc_run_lab_process(const struct tc_run_nodes *nodes, uint16_t node)
     pid_t group[GROUP_MAX];
     size_t count = 0, sockets[GROUP_MAX] = {0}, most = 0;
     TC_AUTO(tc_processes) processes = {0};
-    DIR *all = nodes->lab && nodes->live && watches[node].pid ? opendir("/proc") : NULL;
+    TC_AUTO_DIR all = nodes->lab && nodes->live && watches[node].pid ? opendir("/proc") : NULL;
     for (const struct dirent *entry; all && count < GROUP_MAX && (entry = readdir(all));) {
         group[count] = (pid_t)strtol(entry->d_name, NULL, 10);
         count += group[count] > 0 && getpgid(group[count]) == watches[node].pid;
     }
-    if (all)
-        closedir(all);
     const bool is_read = count > 0 && tc_processes_read(&processes, group, count, NULL) == 0;
     for (size_t i = 0; is_read && i < processes.holder_count; i++)
         if (++sockets[processes.holders[i].process] > sockets[most])
             most = processes.holders[i].process;
-    const pid_t pid = sockets[most] > 0 ? processes.list[most].pid : 0;
-    return pid;
+    return sockets[most] > 0 ? processes.list[most].pid : 0;
 }
 
 /* ---- HTTP ---- */

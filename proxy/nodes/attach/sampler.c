@@ -81,7 +81,7 @@ static const struct process *find_process(const struct processes *all, pid_t pid
 static void list_processes(struct tc_sampler *sampler)
 {
     struct processes *now = &sampler->tables[sampler->known == sampler->tables];
-    DIR *all = opendir("/proc");
+    TC_AUTO_DIR all = opendir("/proc");
     now->count = 0;
     for (const struct dirent *entry; all && now->count < TC_PROCESSES_MAX && (entry = readdir(all));) {
         const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
@@ -92,8 +92,6 @@ static void list_processes(struct tc_sampler *sampler)
         else if (pid > 0 && read_numbers(pid, "stat", numbers))
             now->list[now->count++] = (struct process){pid, (pid_t)numbers[0], (pid_t)numbers[1]};
     }
-    if (all)
-        closedir(all);
     sampler->entries += now->count;
     sampler->known = now;
 }
@@ -118,12 +116,11 @@ static int64_t count_descriptors(struct tc_sampler *sampler, pid_t pid)
     snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
     if (stat(path, &status) == 0 && status.st_size > 0) /* since Linux 6.2 */
         return status.st_size;
-    DIR *all = opendir(path);
+    TC_AUTO_DIR all = opendir(path);
     if (!all)
         return errno == ENOENT ? 0 : TC_USAGE_UNKNOWN;
     for (const struct dirent *entry; (entry = readdir(all));)
         count += entry->d_name[0] != '.';
-    closedir(all);
     sampler->entries += (uint64_t)count;
     return count;
 }

@@ -1,5 +1,6 @@
 #include "names.h"
 
+#include "proxy/base/files/files.h"
 #include "proxy/base/words.h"
 
 #include <assert.h>
@@ -116,11 +117,9 @@ static void write_alias(FILE *file, const struct tc_lab_alias *alias)
 static void copy_machine_hosts(FILE *file)
 {
     char buffer[4096];
-    FILE *own = fopen(MACHINE_HOSTS, "re");
+    TC_AUTO_FILE own = fopen(MACHINE_HOSTS, "re");
     for (size_t got; own && (got = fread(buffer, 1, sizeof buffer, own)) > 0;)
         fwrite(buffer, 1, got, file);
-    if (own)
-        fclose(own);
 }
 
 static int close_file(FILE *file, const char *path, struct tc_error *err)

@@ -30,11 +30,8 @@ int tc_copy_file(const char *from, const char *to, mode_t mode, struct tc_error 
 static bool are_owners_hidden(void)
 {
     unsigned long count = 0;
-    FILE *map = geteuid() == UNMAPPED_ID || getegid() == UNMAPPED_ID ? fopen("/proc/self/uid_map", "re") : NULL;
-    const bool is_read = map && fscanf(map, "%*u %*u %lu", &count) == 1;
-    if (map)
-        fclose(map);
-    return is_read && count == 1;
+    TC_AUTO_FILE map = geteuid() == UNMAPPED_ID || getegid() == UNMAPPED_ID ? fopen("/proc/self/uid_map", "re") : NULL;
+    return map && fscanf(map, "%*u %*u %lu", &count) == 1 && count == 1;
 }
 
 static bool is_foreign(const FTSENT *entry, bool is_hidden)

@@ -1,6 +1,7 @@
 #include "decisions_internal.h"
 
 #include "proxy/base/array.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/names.h"
 #include "proxy/base/random.h"
 #include "proxy/base/worlds.h"
@@ -455,15 +456,12 @@ int tc_decisions_content(const char *const *paths, size_t count, uint64_t *hash,
     static uint8_t bytes[65536];
     *hash = 1;
     for (size_t i = 0; i < count; i++) {
-        FILE *file = paths[i][0] ? fopen(paths[i], "re") : NULL;
+        TC_AUTO_FILE file = paths[i][0] ? fopen(paths[i], "re") : NULL;
         if (paths[i][0] && !file)
             return tc_error_set(err, TC_EIO, "%s: %s", paths[i], strerror(errno));
         for (size_t n; file && (n = fread(bytes, 1, sizeof bytes, file)) > 0;)
             *hash = tc_random_mix_bytes(*hash, (struct tc_slice){bytes, n});
-        const bool failed = file && ferror(file);
-        if (file)
-            fclose(file);
-        if (failed)
+        if (file && ferror(file))
             return tc_error_set(err, TC_EIO, "%s: cannot be read", paths[i]);
     }
     return 0;

@@ -76,12 +76,10 @@ int tc_triage_copy_recording(const char *run_dir, const char *to, struct tc_erro
     char from[PATH_MAX], *text = NULL;
     size_t size = 0;
     snprintf(from, sizeof from, "%s/decisions.jsonl", run_dir);
-    FILE *in = fopen(from, "re");
+    TC_AUTO_FILE in = fopen(from, "re");
     const ssize_t len = in ? getdelim(&text, &size, '\0', in) : -1;
     const int status = len < 0 ? tc_error_set(err, TC_EIO, "cannot copy %s to %s", from, to)
                                : tc_files_replace(to, text, (size_t)len, err);
-    if (in)
-        (void)fclose(in);
     free(text);
     return status;
 }

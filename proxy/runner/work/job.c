@@ -49,12 +49,10 @@ static json_t *reveal_words(const struct tc_job *job, const json_t *words)
 static bool has_files(const char *dir)
 {
     size_t count = 0;
-    DIR *list = opendir(dir);
+    TC_AUTO_DIR list = opendir(dir);
     for (const struct dirent *entry; list && (entry = readdir(list));)
         count += strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
                  strcmp(entry->d_name, TC_FILES_MARK) != 0;
-    if (list)
-        (void)closedir(list);
     return count > 0;
 }
 

@@ -1,6 +1,8 @@
 /* The layout is that of core(5) and elf(5): the file's header, the program headers, the notes, and the memory. */
 #include "core.h"
 
+#include "proxy/base/files/files.h"
+
 #include <elf.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -27,7 +29,7 @@ struct tc_warp_mappings tc_warp_read_mappings(const struct tc_warp_thread *t)
 {
     struct tc_warp_mappings list = {0};
     char line[PATH_MAX + 128];
-    FILE *in = fdopen(open_proc(t, "maps"), "r");
+    TC_AUTO_FILE in = fdopen(open_proc(t, "maps"), "r");
     while (in && list.count + 2 < PN_XNUM && fgets(line, sizeof line, in)) {
         struct tc_warp_mapping m = {0};
         int path_at = 0;
@@ -42,8 +44,6 @@ struct tc_warp_mappings tc_warp_read_mappings(const struct tc_warp_thread *t)
         list.items = items;
         list.items[list.count++] = m;
     }
-    if (in)
-        fclose(in);
     return list;
 }
 

@@ -1,6 +1,7 @@
 /* Timers: timerfd, alarm, setitimer and timer_create. Their deadlines are ours; descriptors and signals are the
  * kernel's. Timers of processor time, which profilers use, are accepted and never fire. */
 #include "internal.h"
+#include "proxy/base/files/files.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -90,13 +91,11 @@ static int find_duplicate(struct timer *timer)
         snprintf(path, sizeof path, "/proc/%d/fd", (int)p->pid);
         const bool is_candidate =
             tc_warp.threads[i]->tid == p->pid && tc_warp.threads[i]->state != DEAD && p->node == timer->process->node;
-        DIR *descriptors = is_candidate ? opendir(path) : NULL;
+        TC_AUTO_DIR descriptors = is_candidate ? opendir(path) : NULL;
         for (const struct dirent *entry; descriptors && copy < 0 && (entry = readdir(descriptors));) {
             timer->fd = (int)strtol(entry->d_name, NULL, 10);
             copy = borrow_timer(timer, p, timer->fd);
         }
-        if (descriptors)
-            closedir(descriptors);
         timer->process = copy < 0 ? timer->process : p;
     }
     return copy;

@@ -50,15 +50,12 @@ json_t *tc_probe_read_notes(const char *dir)
     size_t size = 0;
     json_t *notes = json_array();
     snprintf(path, sizeof path, "%s/observations.jsonl", dir);
-    FILE *file = fopen(path, "re");
-    if (!file)
-        return notes;
-    while (getline(&line, &size, file) > 0)
+    TC_AUTO_FILE file = fopen(path, "re");
+    while (file && getline(&line, &size, file) > 0)
         if (strstr(line, "\"table\":") || strstr(line, tc_observation_name(TC_OBS_NODE_EXIT)) ||
             strstr(line, tc_observation_name(TC_OBS_PANICKED)) || strstr(line, tc_observation_name(TC_OBS_HALTED)))
             json_array_append_new(notes, json_loads(line, 0, NULL));
     free(line);
-    (void)fclose(file);
     return notes;
 }
 
