@@ -172,12 +172,9 @@ struct step {
 static bool push_frame(lua_State *L, struct step *step)
 {
     const struct tc_slice frame = step->event->bytes;
-    const int rc =
-        frame.len < TC_WIRE_LENGTH_SIZE
-            ? TC_EMALFORMED
-            : tc_model_decode(L, step->node,
-                              (struct tc_slice){frame.data + TC_WIRE_LENGTH_SIZE, frame.len - TC_WIRE_LENGTH_SIZE},
-                              true);
+    const int rc = frame.len < TC_WIRE_LENGTH_SIZE
+                       ? TC_EMALFORMED
+                       : tc_model_decode(L, step->node, tc_slice_after(frame, TC_WIRE_LENGTH_SIZE), true);
     if (rc != 0) {
         struct tc_observation *o = tc_model_observe(L, step->node, TC_OBS_COMPLAINT);
         o->peer = step->event->peer;

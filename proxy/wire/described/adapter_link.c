@@ -134,8 +134,7 @@ static int add_frames(struct tc_transport *t, const struct tc_adapter_request *r
 static bool is_member(const struct tc_adapter_request *request, const char *name, const char *json)
 {
     struct tc_slice text;
-    return tc_json_member(request->answer, name, request->arena, &text) == 0 && text.len == strlen(json) &&
-           memcmp(text.data, json, text.len) == 0;
+    return tc_json_member(request->answer, name, request->arena, &text) == 0 && tc_slice_is(text, json);
 }
 
 /* Queues the answer's `bytes` for the receiver of the stream, and its `reply` for the sender. Both are optional. */

@@ -38,8 +38,7 @@ static inline int64_t measure_length(const struct tc_frame_shape *shape, struct 
     if (in.len < shape->before + (shape->kind == TC_FRAME_VARINT ? 1 : size))
         return TC_FRAME_PARTIAL;
     if (shape->kind == TC_FRAME_VARINT) {
-        const int got = tc_varint_read((struct tc_slice){in.data + shape->before, in.len - shape->before},
-                                       TC_LENGTH_VARINT_MAX, &length);
+        const int got = tc_varint_read(tc_slice_after(in, shape->before), TC_LENGTH_VARINT_MAX, &length);
         if (got <= 0)
             return got == 0 ? TC_FRAME_PARTIAL : TC_FRAME_MALFORMED;
         size = (size_t)got;
@@ -118,7 +117,7 @@ int64_t tc_described_frame(const struct tc_protocol *self, struct tc_slice in)
     case TC_FRAME_VALUES:
         if (in.len <= shape->before)
             return TC_FRAME_PARTIAL;
-        in = (struct tc_slice){in.data + shape->before, in.len - shape->before};
+        in = tc_slice_after(in, shape->before);
         size = tc_described_of(self)->description->codec->syntax->measure(in);
         return size > 0 ? size + shape->before : size == 0 ? TC_FRAME_PARTIAL : TC_FRAME_MALFORMED;
     case TC_FRAME_CALL:
@@ -140,7 +139,7 @@ static int open_head(const struct tc_description *d, struct tc_arena *arena, str
     if (rc != 0)
         return rc;
     parts->head_bytes = (struct tc_slice){parts->payload.data, used};
-    parts->payload = (struct tc_slice){parts->payload.data + used, parts->payload.len - used};
+    parts->payload = tc_slice_after(parts->payload, used);
     return 0;
 }
 

@@ -1,6 +1,7 @@
 /* Message types, enums and their fields. Where the language is stricter than reading messages requires, this reader is
  * not: the label that proto2 demands may lack. */
 #include "proto_parts.h"
+#include "proxy/base/bytes.h"
 
 #include <string.h>
 
@@ -136,7 +137,7 @@ static const char *name_entry(struct tc_proto_reader *r, const char *scope, cons
         is_start = *field == '_';
     }
     memcpy(name + len, "Entry", sizeof "Entry");
-    return join_names(r, scope, (struct tc_slice){(const uint8_t *)name, strlen(name)});
+    return join_names(r, scope, tc_slice_of(name));
 }
 
 /* A map is a repeated message with a key and a value, and implementations write both even if they are 0. */
@@ -198,10 +199,7 @@ static void parse_field(struct tc_proto_reader *r, ProtobufCMessageDescriptor *m
     if (is_map)
         add_entry(r, field, map);
     if (is_group)
-        parse_body(r,
-                   join_names(r, message->name,
-                              (struct tc_slice){(const uint8_t *)field->field.name, strlen(field->field.name)}),
-                   false);
+        parse_body(r, join_names(r, message->name, tc_slice_of(field->field.name)), false);
     else
         tc_proto_take(words, ";", "';' after a field");
 }
