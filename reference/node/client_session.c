@@ -5,7 +5,6 @@
 #include "proxy/base/order.h"
 #include "proxy/base/random.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define ARENA_MAX ((size_t)256 << 10)

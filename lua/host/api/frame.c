@@ -8,7 +8,6 @@
 #include "proxy/base/words.h"
 #include "sites.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define OWN_MODULES "tc.own_modules" /* registry: the paths for tc_script_each_module, as a list and as keys */

@@ -6,7 +6,6 @@
 #include "proxy/protocol/wire.h"
 #include "proxy/wire/described/value.h"
 
-#include <assert.h>
 #include <string.h>
 
 #define OUTPUTS_MAX  65536 /* of one step */
