@@ -2,37 +2,16 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "proxy/base/characters.h"
 #include "proxy/base/names.h"
 #include "proxy/protocol/protocol.h"
 
-struct tc_text tc_text_begin(char *buffer, size_t size)
-{
-    assert(size > 0);
-    buffer[0] = '\0';
-    return (struct tc_text){.buffer = buffer, .size = size};
-}
-
 size_t tc_text_read_point(const uint8_t *s, size_t len, uint32_t *point)
 {
     const size_t used = tc_utf8_read(s, len, point);
     return used > 0 && *point >= 0xd800 && *point < 0xe000 ? 0 : used;
-}
-
-void tc_text_add(struct tc_text *t, const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    int wrote = vsnprintf(t->buffer + t->len, t->size - t->len, format, args);
-    va_end(args);
-    if (wrote < 0)
-        return;
-    size_t room = t->size - t->len - 1;
-    t->len += (size_t)wrote < room ? (size_t)wrote : room;
 }
 
 /* As tc_text_add with "%c", without the cost of formatting. */

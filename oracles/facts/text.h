@@ -3,21 +3,9 @@
 #define TC_TEXT_H
 
 #include "proxy/base/nodeset.h"
-#include "proxy/base/types.h"
+#include "proxy/base/words.h"
 
 struct tc_protocol;
-
-/* A text that is cut when its buffer is full; always NUL-terminated. */
-struct tc_text {
-    char *buffer;
-    size_t size, len;
-};
-
-/* Starts an empty text in `buffer` (size ≥ 1). */
-struct tc_text tc_text_begin(char *buffer, size_t size);
-
-/* Appends, printf-like. Cold: texts are written for findings and results, never for each message. */
-void tc_text_add(struct tc_text *t, const char *format, ...) __attribute__((cold, format(printf, 2, 3)));
 
 /* Decodes one code point from `len` ≥ 1 bytes of UTF-8. Returns its length in bytes; 0: it is not valid. */
 size_t tc_text_read_point(const uint8_t *s, size_t len, uint32_t *point);

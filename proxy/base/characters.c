@@ -49,3 +49,11 @@ void tc_log_clean(struct tc_slice line, char *to, size_t size)
         len--;
     to[len] = 0;
 }
+
+void tc_copy_printable(struct tc_slice bytes, char *to, size_t size)
+{
+    const size_t len = bytes.len < size ? bytes.len : size - 1;
+    for (size_t i = 0; i < len; i++)
+        to[i] = (char)(bytes.data[i] >= ' ' && bytes.data[i] < 0x7f ? bytes.data[i] : '?');
+    to[len] = '\0';
+}

@@ -35,6 +35,9 @@ bool tc_hex_read(const void *digits, uint8_t *out, size_t len);
  * counts as a character. */
 size_t tc_utf8_read(const uint8_t *at, size_t len, uint32_t *c);
 
+/* Copies as many bytes as fit before a NUL, with '?' for each that is no printable ASCII. `size` >= 1. */
+void tc_copy_printable(struct tc_slice bytes, char *to, size_t size);
+
 /* Writes at most four bytes, and returns their end. */
 uint8_t *tc_utf8_put(uint8_t *out, uint32_t c);
 

@@ -2,6 +2,8 @@
 
 #include "characters.h"
 
+#include <assert.h>
+#include <stdarg.h>
 #include <stdio.h>
 
 bool tc_list_has(const char *list, const char *word)
@@ -70,4 +72,25 @@ bool tc_follow_path(char *at, size_t size, const char *path)
             *last = '\0';
     }
     return true;
+}
+
+struct tc_text tc_text_begin(char *buffer, size_t size)
+{
+    assert(size > 0);
+    buffer[0] = '\0';
+    return (struct tc_text){.buffer = buffer, .size = size};
+}
+
+void tc_text_add(struct tc_text *t, const char *format, ...)
+{
+    if (t->len + 1 >= t->size)
+        return;
+    va_list args;
+    va_start(args, format);
+    int wrote = vsnprintf(t->buffer + t->len, t->size - t->len, format, args);
+    va_end(args);
+    if (wrote < 0)
+        return;
+    size_t room = t->size - t->len - 1;
+    t->len += (size_t)wrote < room ? (size_t)wrote : room;
 }

@@ -5,6 +5,18 @@
 #include <stdbool.h>
 #include <string.h>
 
+/* A text that is cut when its buffer is full; always NUL-terminated. */
+struct tc_text {
+    char *buffer;
+    size_t size, len;
+};
+
+/* Starts an empty text in `buffer` (size ≥ 1). */
+struct tc_text tc_text_begin(char *buffer, size_t size);
+
+/* Appends, printf-like. Cold: texts are written for findings and reports. */
+void tc_text_add(struct tc_text *t, const char *format, ...) __attribute__((cold, format(printf, 2, 3)));
+
 /* The list has commas between its words, as options such as --waive take them, and perhaps blanks after the commas.
  * NULL is an empty list. */
 bool tc_list_has(const char *list, const char *word);
@@ -28,6 +40,13 @@ const char *tc_fold_name(const char *name, char *out, size_t size);
 static inline bool tc_has_prefix(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Whether a shell's word sets a variable. */
+static inline bool tc_is_assignment(const char *text)
+{
+    const size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
+    return len > 0 && text[len] == '=';
 }
 
 /* Whether the path names something below the directory, which has no slash at its end. */

@@ -1,70 +1,52 @@
 /* Fields as one line of text, for notes, traces and the log. Bounded by the caller's buffer and by depth. */
 #include "fields.h"
 #include "fields_alloc.h"
-#include <stdarg.h>
-#include <stdio.h>
+#include "proxy/base/words.h"
 
 #define BYTES_SHOWN    8
 #define TEXT_SHOWN     64
 #define ELEMENTS_SHOWN 16
 
-struct writer {
-    char *buffer;
-    size_t size, used;
-};
-
-__attribute__((format(printf, 2, 3))) static void put(struct writer *w, const char *format, ...)
+static void put_bytes(struct tc_text *w, struct tc_slice bytes)
 {
-    if (w->used + 1 >= w->size)
-        return;
-    va_list arguments;
-    va_start(arguments, format);
-    const int wanted = vsnprintf(w->buffer + w->used, w->size - w->used, format, arguments);
-    va_end(arguments);
-    if (wanted > 0)
-        w->used += (size_t)wanted < w->size - w->used ? (size_t)wanted : w->size - w->used - 1;
-}
-
-static void put_bytes(struct writer *w, struct tc_slice bytes)
-{
-    put(w, "\"");
+    tc_text_add(w, "\"");
     for (size_t i = 0; i < bytes.len && i < BYTES_SHOWN; i++)
-        put(w, "%02x", bytes.data[i]);
-    put(w, bytes.len > BYTES_SHOWN ? "…\"" : "\"");
+        tc_text_add(w, "%02x", bytes.data[i]);
+    tc_text_add(w, bytes.len > BYTES_SHOWN ? "…\"" : "\"");
 }
 
-static void put_string(struct writer *w, struct tc_slice text)
+static void put_string(struct tc_text *w, struct tc_slice text)
 {
-    put(w, "\"");
+    tc_text_add(w, "\"");
     for (size_t i = 0; i < text.len && i < TEXT_SHOWN; i++) {
         const uint8_t c = text.data[i];
         if (c == '"' || c == '\\')
-            put(w, "\\%c", c);
+            tc_text_add(w, "\\%c", c);
         else if (c < 0x20 || c >= 0x7f)
-            put(w, "\\u%04x", c);
+            tc_text_add(w, "\\u%04x", c);
         else
-            put(w, "%c", c);
+            tc_text_add(w, "%c", c);
     }
-    put(w, text.len > TEXT_SHOWN ? "…\"" : "\"");
+    tc_text_add(w, text.len > TEXT_SHOWN ? "…\"" : "\"");
 }
 
-static void put_message(struct writer *w, struct tc_fields fields, unsigned depth);
+static void put_message(struct tc_text *w, struct tc_fields fields, unsigned depth);
 
-static void put_number(struct writer *w, const ProtobufCFieldDescriptor *field, const struct tc_field_value *value)
+static void put_number(struct tc_text *w, const ProtobufCFieldDescriptor *field, const struct tc_field_value *value)
 {
     const ProtobufCEnumValue *named =
         field->type == PROTOBUF_C_TYPE_ENUM
             ? protobuf_c_enum_descriptor_get_value(field->descriptor, (int)value->int_value)
             : NULL;
     if (named)
-        put(w, "\"%s\"", named->name);
+        tc_text_add(w, "\"%s\"", named->name);
     else if (value->type == TC_FIELD_INT)
-        put(w, "%lld", (long long)value->int_value);
+        tc_text_add(w, "%lld", (long long)value->int_value);
     else
-        put(w, "%llu", (unsigned long long)value->uint_value);
+        tc_text_add(w, "%llu", (unsigned long long)value->uint_value);
 }
 
-static void put_value(struct writer *w, const ProtobufCFieldDescriptor *field, const struct tc_field_value *value,
+static void put_value(struct tc_text *w, const ProtobufCFieldDescriptor *field, const struct tc_field_value *value,
                       unsigned depth)
 {
     switch (value->type) {
@@ -73,7 +55,7 @@ static void put_value(struct writer *w, const ProtobufCFieldDescriptor *field, c
         put_number(w, field, value);
         break;
     case TC_FIELD_BOOL:
-        put(w, value->uint_value ? "true" : "false");
+        tc_text_add(w, value->uint_value ? "true" : "false");
         break;
     case TC_FIELD_BYTES:
         put_bytes(w, value->bytes);
@@ -85,12 +67,12 @@ static void put_value(struct writer *w, const ProtobufCFieldDescriptor *field, c
         put_message(w, value->message, depth + 1);
         break;
     case TC_FIELD_NONE:
-        put(w, "null");
+        tc_text_add(w, "null");
         break;
     }
 }
 
-static void put_field(struct writer *w, struct tc_fields fields, const ProtobufCFieldDescriptor *field, unsigned depth)
+static void put_field(struct tc_text *w, struct tc_fields fields, const ProtobufCFieldDescriptor *field, unsigned depth)
 {
     const size_t length = tc_fields_length(fields, field->name);
     struct tc_field_value value;
@@ -99,36 +81,35 @@ static void put_field(struct writer *w, struct tc_fields fields, const ProtobufC
         put_value(w, field, &value, depth);
         return;
     }
-    put(w, "[");
+    tc_text_add(w, "[");
     for (size_t i = 0; i < length && i < ELEMENTS_SHOWN; i++) {
-        put(w, i > 0 ? "," : "");
+        tc_text_add(w, i > 0 ? "," : "");
         (void)tc_fields_get(fields, field->name, i, &value);
         put_value(w, field, &value, depth);
     }
-    put(w, length > ELEMENTS_SHOWN ? ",…]" : "]");
+    tc_text_add(w, length > ELEMENTS_SHOWN ? ",…]" : "]");
 }
 
-static void put_message(struct writer *w, struct tc_fields fields, unsigned depth)
+static void put_message(struct tc_text *w, struct tc_fields fields, unsigned depth)
 {
     const ProtobufCMessageDescriptor *descriptor = fields.descriptor;
     if (!fields.base || depth > TC_FIELDS_DEPTH_MAX) {
-        put(w, "null");
+        tc_text_add(w, "null");
         return;
     }
-    put(w, "{");
+    tc_text_add(w, "{");
     for (unsigned i = 0; i < descriptor->n_fields; i++) {
-        put(w, i > 0 ? ",\"%s\":" : "\"%s\":", descriptor->fields[i].name);
+        tc_text_add(w, i > 0 ? ",\"%s\":" : "\"%s\":", descriptor->fields[i].name);
         put_field(w, fields, &descriptor->fields[i], depth);
     }
-    put(w, "}");
+    tc_text_add(w, "}");
 }
 
 const char *tc_fields_text(struct tc_fields fields, char *buffer, size_t size)
 {
-    struct writer w = {.buffer = buffer, .size = size};
     if (size == 0)
         return buffer;
-    buffer[0] = 0;
+    struct tc_text w = tc_text_begin(buffer, size);
     put_message(&w, fields, 0);
     return buffer;
 }

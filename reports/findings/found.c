@@ -1,6 +1,8 @@
 /* Keeps a list of findings, and converts it to and from JSON. */
 #include "found.h"
 
+#include "proxy/base/words.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -36,10 +38,8 @@ const char *tc_age_name(enum tc_age age)
 /* The index of the word in the list; 0 if it is not there. */
 static unsigned find_word(const char *word, const char *const *words, unsigned count)
 {
-    for (unsigned i = 0; i < count; i++)
-        if (strcmp(word, words[i]) == 0)
-            return i;
-    return 0;
+    const int index = TC_FIND_WORD(words, count, word);
+    return index < 0 ? 0 : (unsigned)index;
 }
 
 enum tc_harm tc_harm_of(const char *name)

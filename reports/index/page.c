@@ -1,5 +1,6 @@
 #include "index.h"
 
+#include "proxy/base/words.h"
 #include "proxy/base/worlds.h"
 #include "reports/out.h"
 #include "reports/page/summary.h"
@@ -41,11 +42,7 @@ static int compare_choices(const char *a, const char *b)
     static const char *const worst[] = {"violated",     "error",   "threshold", "beyond f", "interrupted",
                                         "inconclusive", "skipped", "expected",  "holds"};
     const size_t count = sizeof worst / sizeof *worst;
-    size_t x = 0, y = 0;
-    while (x < count && strcmp(worst[x], a) != 0)
-        x++;
-    while (y < count && strcmp(worst[y], b) != 0)
-        y++;
+    const size_t x = (size_t)TC_FIND_WORD(worst, count, a), y = (size_t)TC_FIND_WORD(worst, count, b); /* -1 is last */
     return x != y ? (x < y ? -1 : 1) : strcmp(a, b);
 }
 

@@ -1,4 +1,5 @@
 /* Reads messages.tsv; reports/record/window_table.c describes its columns. */
+#include "proxy/base/words.h"
 #include "sequence.h"
 
 #include <stdlib.h>
@@ -12,10 +13,8 @@ static enum tc_sequence_fate find_fate(const char *word)
     static const char *const words[TC_SEQ_FATES] = {"passed",   "delayed", "duplicate", "changed",     "corrupted",
                                                     "replaced", "dropped", "held",      "undelivered", "unknown",
                                                     "executed", "enters",  "asks"};
-    for (int i = 0; i < TC_SEQ_FATES; i++)
-        if (strcmp(words[i], word) == 0)
-            return (enum tc_sequence_fate)i;
-    return TC_SEQ_PASSED;
+    const int fate = TC_FIND_WORD(words, TC_SEQ_FATES, word);
+    return fate < 0 ? TC_SEQ_PASSED : (enum tc_sequence_fate)fate;
 }
 
 static uint64_t read_count_field(const char *text)

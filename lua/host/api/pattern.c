@@ -66,10 +66,7 @@ static void check_keys(const struct reader *r)
             luaL_error(L,
                        "%s: a pattern has one name, or a list of names as in { { \"prepare\", \"commit\" }, view = 0 }",
                        r->use.verb);
-        size_t at = 0;
-        while (name && at < count && strcmp(known[at], name) != 0)
-            at++;
-        if (name && at == count)
+        if (name && TC_FIND_WORD(known, count, name) < 0)
             refuse_key(r, name, known, count);
         lua_pop(L, 1);
     }

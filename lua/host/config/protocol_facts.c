@@ -1,7 +1,9 @@
 /* What lines of output say beside decisions: changes of the members, operations of clients, facts for families. */
 #include "lua/host/api/plain.h"
 #include "protocol_read.h"
+#include "proxy/base/characters.h"
 #include "proxy/base/random.h"
+#include "proxy/base/words.h"
 
 #include <string.h>
 
@@ -33,10 +35,7 @@ static void check_keys(lua_State *L, int table, const char *const *keys, size_t 
 {
     for (lua_pushnil(L); tc_lua_next(L, table); lua_pop(L, 1)) {
         const char *key = lua_type(L, -2) == LUA_TSTRING ? lua_tostring(L, -2) : "";
-        size_t i = 0;
-        while (i < count && strcmp(key, keys[i]) != 0)
-            i++;
-        if (i == count)
+        if (TC_FIND_WORD(keys, count, key) < 0)
             luaL_error(L, "the result has the unknown key %s: 'turncoat help api' lists them", tc_lua_found(L, -2));
     }
 }
@@ -81,15 +80,6 @@ static void take_members(lua_State *L, int table, struct tc_answer *out)
 
 /* ---- histories ---- */
 
-/* Copies what is printable of the bytes. */
-static void copy_printable(struct tc_slice bytes, char *to, size_t size)
-{
-    const size_t len = bytes.len < size ? bytes.len : size - 1;
-    for (size_t i = 0; i < len; i++)
-        to[i] = (char)(bytes.data[i] >= ' ' && bytes.data[i] < 0x7f ? bytes.data[i] : '?');
-    to[len] = '\0';
-}
-
 /* The hash of a string or number, never 0 or 1; 0 if it is absent and not needed. `name` may be NULL. */
 static uint64_t take_hash(lua_State *L, int table, const char *key, bool is_needed, char *name, size_t size)
 {
@@ -100,7 +90,7 @@ static uint64_t take_hash(lua_State *L, int table, const char *key, bool is_need
         luaL_error(L, "%s: expected a string or a number, found %s", key, tc_lua_found(L, -1));
     bytes.data = (const uint8_t *)lua_tolstring(L, -1, &bytes.len);
     if (name)
-        copy_printable(bytes, name, size);
+        tc_copy_printable(bytes, name, size);
     return tc_random_mix_bytes(0, bytes) | 2;
 }
 
@@ -163,7 +153,7 @@ static void take_entry(lua_State *L, int table, struct tc_answer *out)
     h->has_found = take_truth(L, table, "found", &h->found);
     h->is_unknown = take_truth(L, table, "ok", &is_ok) && !is_ok;
     if (text)
-        copy_printable(file->scope->text, text, TEXT_MAX);
+        tc_copy_printable(file->scope->text, text, TEXT_MAX);
     o->kind = TC_OBS_HISTORY;
     o->text = text ? text : "";
     out->observation_count = 1;

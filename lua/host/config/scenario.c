@@ -1,4 +1,5 @@
 /* Scenarios: cluster, attack, load, phases, expectation, thresholds. */
+#include "proxy/base/words.h"
 #include "scenario_read.h"
 #include "scenario_signatures.h"
 
@@ -303,12 +304,9 @@ void tc_scenario_name_on(const char *protocol, const char *scenario, char name[s
 bool tc_scenario_choose(struct tc_scenario *s, const char *protocol)
 {
     char name[TC_NAME_MAX], summary[sizeof s->summary];
-    uint32_t i = 0;
     if (strcmp(s->cluster.protocol, protocol) == 0)
         return true;
-    while (i < s->other_count && strcmp(s->others[i], protocol) != 0)
-        i++;
-    if (i == s->other_count)
+    if (TC_FIND_WORD(s->others, s->other_count, protocol) < 0)
         return false;
     tc_scenario_name_on(protocol, s->name, name);
     snprintf(s->name, sizeof s->name, "%s", name);

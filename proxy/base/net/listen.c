@@ -6,6 +6,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -16,16 +17,9 @@
 
 static int parse_port(const char *text, uint16_t *port)
 {
-    if (!*text)
+    const unsigned long value = strtoul(text, NULL, 10);
+    if (!*text || text[strspn(text, "0123456789")] || value > UINT16_MAX)
         return TC_EUSAGE;
-    uint32_t value = 0;
-    for (; *text; text++) {
-        if (*text < '0' || *text > '9')
-            return TC_EUSAGE;
-        value = value * 10 + (uint32_t)(*text - '0');
-        if (value > 65535)
-            return TC_EUSAGE;
-    }
     *port = (uint16_t)value;
     return 0;
 }

@@ -1,4 +1,6 @@
 /* Reads values of JSON-RPC answers. */
+#include "proxy/base/bytes.h"
+#include "proxy/base/characters.h"
 #include "proxy/wire/cometbft/block.h"
 #include "proxy/wire/cometbft/protocol.h"
 #include "rpc_parts.h"
@@ -19,11 +21,7 @@ const char *tc_rpc_text(const json_t *object, const char *key)
 
 void tc_rpc_copy(const json_t *object, const char *key, char *text, size_t size)
 {
-    const char *from = tc_rpc_text(object, key);
-    size_t len = 0;
-    for (; from[len] && len + 1 < size; len++)
-        text[len] = from[len] >= ' ' && from[len] <= '~' ? from[len] : '?';
-    text[len] = '\0';
+    tc_copy_printable(tc_slice_of(tc_rpc_text(object, key)), text, size);
 }
 
 uint64_t tc_rpc_number(const json_t *object, const char *key)

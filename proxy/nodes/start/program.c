@@ -143,12 +143,6 @@ static bool is_interpreter(const char *text)
     return is_listed(" node ", name, len) ? is_tool(INTERPRETERS, text) : is_listed(INTERPRETERS, name, len);
 }
 
-static bool is_assignment(const char *text)
-{
-    const size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
-    return len > 0 && text[len] == '=';
-}
-
 /* ---- files ---- */
 
 static void change_directory(struct command *c, const char *to)
@@ -293,9 +287,9 @@ static bool read_simple(struct command *c, size_t from, size_t end, struct choic
     for (; from < end; from++) {
         expand_word(c, &c->words[from], text);
         const bool is_option = is_wrapped && text[0] && strchr("-0123456789", text[0]);
-        if (!is_assignment(text) && !is_option && !is_tool(WRAPPERS, text))
+        if (!tc_is_assignment(text) && !is_option && !is_tool(WRAPPERS, text))
             break;
-        is_wrapped |= !is_assignment(text);
+        is_wrapped |= !tc_is_assignment(text);
     }
     if (from + 1 < end && strcmp(text, "cd") == 0) {
         expand_word(c, &c->words[from + 1], text);

@@ -5,6 +5,7 @@
  * - In virtual time, the adapter runs under the scheduler too.
  * - Only a cluster file can name an adapter, and `turncoat report` never starts it. */
 #include "parts.h"
+#include "proxy/base/characters.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/wire/schema/json.h"
 
@@ -87,10 +88,8 @@ static int fail(const struct tc_adapter_request *request, const char *why)
 static int fail_with(const struct tc_adapter_request *request, const char *what, struct tc_slice text, size_t most)
 {
     char why[512];
-    size_t len = (size_t)snprintf(why, sizeof why, "%s", what);
-    for (size_t i = 0; i < text.len && i < most && len + 1 < sizeof why; i++)
-        why[len++] = (char)(text.data[i] >= ' ' && text.data[i] <= '~' ? text.data[i] : '?');
-    why[len] = '\0';
+    const size_t len = (size_t)snprintf(why, sizeof why, "%s", what);
+    tc_copy_printable(tc_slice_take(&text, most), why + len, sizeof why - len);
     return fail(request, why);
 }
 

@@ -1,5 +1,7 @@
 #include "invocation.h"
 
+#include "proxy/base/words.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -49,12 +51,6 @@ const char *tc_invocation_variable(const struct tc_invocation *invocation, const
     return find_variable(&invocation->environment, name, strlen(name));
 }
 
-static bool is_assignment(const char *text)
-{
-    const size_t len = strspn(text, NAME_BYTES);
-    return len > 0 && text[len] == '=';
-}
-
 static void read_line(struct reader *r, const char *line);
 
 static void add_argument(struct reader *r, const char *text)
@@ -71,7 +67,7 @@ static void add_argument(struct reader *r, const char *text)
     r->has_shell |= len >= 2 && len <= 4 && strcmp(name + len - 2, "sh") == 0;
     if (strcmp(text, "start") == 0)
         snprintf(out->program, sizeof out->program, "%.63s", basename(&out->arguments.texts[r->last]));
-    if (is_assignment(text))
+    if (tc_is_assignment(text))
         add_text(&out->environment, text);
     if (text[0] != '-' && out->arguments.len < TC_ROW_MAX)
         r->last = out->arguments.len;
@@ -113,7 +109,7 @@ static const char *expand(struct reader *r, struct word *word, const char *at, b
     const bool is_plain = *at == '$' && len > 0 && (!close || end == name + len);
     const char *value = is_plain ? find_variable(&r->out->environment, name, len) : NULL;
     word->text[word->len] = '\0';
-    const bool splits = !is_quoted && !is_assignment(word->text);
+    const bool splits = !is_quoted && !tc_is_assignment(word->text);
     word->is_unknown |= !value;
     for (; value && *value; value++)
         if (splits && strchr(BLANKS, *value))

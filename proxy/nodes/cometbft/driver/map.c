@@ -1,5 +1,6 @@
 #include "map_internal.h"
 
+#include "proxy/base/characters.h"
 #include "proxy/nodes/cometbft/address.h"
 #include "proxy/nodes/cometbft/home.h"
 #include "proxy/nodes/cometbft/redial.h"
@@ -83,10 +84,8 @@ static void identify_by_home(struct tc_crawl *crawl, uint16_t node)
     const struct tc_cometbft_places *places = &own->home->places;
     char *moniker = crawl->map->nodes[node].moniker;
     read_keys(crawl, node);
-    for (size_t i = 0; i < places->moniker.len && i + 1 < TC_NAME_MAX; i++) {
-        const uint8_t byte = places->moniker.data[i];
-        moniker[i] = (char)(byte >= ' ' && byte <= '~' ? byte : '?');
-    }
+    if (places->moniker.len > 0)
+        tc_copy_printable(places->moniker, moniker, TC_NAME_MAX);
     if (!tc_cometbft_address_read(places->external.len > 0 ? places->external : places->listen, "", own->info.announced,
                                   sizeof own->info.announced))
         own->info.announced[0] = '\0';
