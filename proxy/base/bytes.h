@@ -27,6 +27,15 @@ static inline struct tc_slice tc_slice_take(struct tc_slice *rest, size_t len)
     return first;
 }
 
+/* Removes from `rest` all up to and with the first separator, or all if it has none. Returns what stood before it. */
+static inline struct tc_slice tc_slice_cut(struct tc_slice *rest, int separator)
+{
+    const uint8_t *end = rest->len > 0 ? memchr(rest->data, separator, rest->len) : NULL;
+    const struct tc_slice first = tc_slice_take(rest, end ? (size_t)(end - rest->data) : rest->len);
+    (void)tc_slice_take(rest, 1);
+    return first;
+}
+
 /* Without the blanks and control characters at its ends. */
 static inline struct tc_slice tc_slice_trim(struct tc_slice text)
 {

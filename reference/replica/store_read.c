@@ -27,9 +27,7 @@ static int read_field(struct tc_slice *in, struct field *field)
         return (int)tag;
     if ((tag & 7) != 2 || field->number > in->len)
         return -1;
-    field->bytes = (struct tc_slice){in->data, (size_t)field->number};
-    in->data += field->number;
-    in->len -= (size_t)field->number;
+    field->bytes = tc_slice_take(in, (size_t)field->number);
     return (int)tag;
 }
 

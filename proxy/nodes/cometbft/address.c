@@ -26,9 +26,7 @@ bool tc_cometbft_address_read(struct tc_slice text, const char *host, char *out,
 bool tc_cometbft_address_find(struct tc_slice list, const char *id, char *out, size_t size)
 {
     while (list.len > 0) {
-        const uint8_t *comma = memchr(list.data, ',', list.len);
-        const struct tc_slice entry = {list.data, comma ? (size_t)(comma - list.data) : list.len};
-        const struct tc_slice peer = tc_slice_trim(entry);
+        const struct tc_slice peer = tc_slice_trim(tc_slice_cut(&list, ','));
         const uint8_t *at = peer.len ? memchr(peer.data, '@', peer.len) : NULL;
         if (at) {
             const size_t before = (size_t)(at - peer.data);
@@ -38,7 +36,6 @@ bool tc_cometbft_address_find(struct tc_slice list, const char *id, char *out, s
                 (before - begin == strlen(id) && strncasecmp((const char *)peer.data + begin, id, before - begin) == 0))
                 return tc_cometbft_address_read(tc_slice_after(peer, before + 1), "", out, size);
         }
-        list = tc_slice_after(list, entry.len + (comma != NULL));
     }
     return false;
 }

@@ -46,10 +46,7 @@ static bool read_id(const char *text, size_t len, char id[static TC_IDENTITY_ID_
 /* Takes the next entry of a list. Its id stands before the @, perhaps after tcp://. */
 static struct tc_slice take_entry(struct tc_slice *list, char id[static TC_IDENTITY_ID_SIZE])
 {
-    const uint8_t *comma = memchr(list->data, ',', list->len);
-    const size_t len = comma ? (size_t)(comma - list->data) : list->len;
-    const struct tc_slice entry = tc_slice_trim((struct tc_slice){list->data, len});
-    *list = tc_slice_after(*list, len + (comma != NULL));
+    const struct tc_slice entry = tc_slice_trim(tc_slice_cut(list, ','));
     const uint8_t *sign = entry.len > 0 ? memchr(entry.data, '@', entry.len) : NULL;
     const size_t end = sign ? (size_t)(sign - entry.data) : entry.len;
     if (end < ID_DIGITS || !read_id((const char *)entry.data + end - ID_DIGITS, ID_DIGITS, id))

@@ -208,9 +208,8 @@ static void read_value(void *self, const char *path, struct tc_slice text)
     const struct tc_slice written = tc_slice_trim(r->walk.written);
     const int first = written.len > 0 ? written.data[0] : 0;
     const bool is_single = first != '[' && first != '{';
-    const uint8_t *comment = is_single && first != '"' && first != '\'' ? memchr(text.data, '#', text.len) : NULL;
-    if (comment) /* TOML needs no blank before it */
-        text.len = (size_t)(comment - text.data);
+    if (is_single && first != '"' && first != '\'') /* TOML needs no blank before a comment */
+        text = tc_slice_cut(&text, '#');
     r->values->in_file |= UINT64_C(1) << (key - keys);
     if (is_single && keep_text(r->values, written, &text) && set_value(r->values, key, text))
         return;
@@ -242,15 +241,6 @@ static int read_file(struct tc_slice text, struct values *values, struct tc_erro
 
 /* ---- environment and flags ---- */
 
-static struct tc_slice take_text(struct tc_slice *row)
-{
-    const uint8_t *end = row->len ? memchr(row->data, '\0', row->len) : NULL;
-    const struct tc_slice text = {row->data, end ? (size_t)(end - row->data) : row->len};
-    if (row->len > 0)
-        *row = tc_slice_after(*row, text.len + (end != NULL));
-    return text;
-}
-
 /* Removes `name` from the beginning of the text, if it stands there as in the name of a variable. */
 static bool take_variable_part(struct tc_slice *text, const char *name)
 {
@@ -267,7 +257,7 @@ static struct tc_slice find_variable(const struct tc_cometbft_start *start, cons
 {
     struct tc_slice usual = {0}, joined = {0};
     for (struct tc_slice row = start->environment; row.len > 0;) {
-        struct tc_slice text = take_text(&row);
+        struct tc_slice text = tc_slice_cut(&row, '\0');
         if (!take_variable_part(&text, start->program ? start->program : "CMT"))
             continue;
         const bool is_usual = take_variable_part(&text, "_");
@@ -292,16 +282,14 @@ static void read_environment(const struct tc_cometbft_start *start, struct value
 static void read_flags(struct tc_slice row, struct values *values)
 {
     while (row.len > 0) {
-        struct tc_slice text = take_text(&row);
-        const uint8_t *equals = memchr(text.data, '=', text.len);
-        const struct tc_slice flag = {text.data, equals ? (size_t)(equals - text.data) : text.len};
+        struct tc_slice text = tc_slice_cut(&row, '\0');
+        const size_t len = text.len;
+        const struct tc_slice flag = tc_slice_cut(&text, '=');
         const struct key *key = tc_slice_has_prefix(flag, "--") ? find_key(tc_slice_after(flag, 2)) : NULL;
         if (!key)
             continue;
-        if (equals)
-            text = tc_slice_after(text, flag.len + 1);
-        else
-            text = key->kind == SWITCH ? tc_slice_of("true") : take_text(&row);
+        if (flag.len == len)
+            text = key->kind == SWITCH ? tc_slice_of("true") : tc_slice_cut(&row, '\0');
         (void)set_value(values, key, text);
     }
 }

@@ -9,6 +9,8 @@
  * so many bytes, and an empty line; size 0 ends it, and headers may follow. */
 #include "http1_message.h"
 
+#include "proxy/base/bytes.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -293,9 +295,7 @@ static int rewrite_start(struct tc_slice line, const struct tc_slice *path, uint
 static struct tc_slice next_line(struct tc_slice *rest)
 {
     const uint8_t *end = memchr(rest->data, '\n', rest->len);
-    const struct tc_slice line = {rest->data, end ? (size_t)(end - rest->data) + 1 : rest->len};
-    *rest = (struct tc_slice){rest->data + line.len, rest->len - line.len};
-    return line;
+    return tc_slice_take(rest, end ? (size_t)(end - rest->data) + 1 : rest->len);
 }
 
 static int rewrite_message(struct tc_slice head, const struct tc_slice *path, uint16_t status, struct tc_slice body,
