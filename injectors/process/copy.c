@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
@@ -114,15 +113,13 @@ static bool copy_entry(const FTSENT *entry, const char *to, uint64_t *room_bytes
 
 int tc_copy_changes(const char *from, const char *to, uint64_t *room_bytes, struct tc_error *err)
 {
-    char root[PATH_MAX], path[PATH_MAX];
-    char *const roots[] = {root, NULL};
-    (void)snprintf(root, sizeof root, "%s", from);
+    char path[PATH_MAX];
     (void)snprintf(path, sizeof path, "%s", to);
     const int parent = tc_path_make(AT_FDCWD, dirname(path), true);
     if (parent < 0)
         return tc_error_set(err, TC_EIO, "cannot copy %s to %s: %s", from, to, strerror(errno));
     close(parent);
-    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, tc_files_compare_entries);
+    TC_AUTO_TREE walk = tc_files_walk(from, TC_FILES_OWN_TREE);
     if (!walk)
         return tc_error_set(err, TC_EIO, "cannot copy %s: %s", from, strerror(errno));
     int status = 0;
@@ -133,7 +130,6 @@ int tc_copy_changes(const char *from, const char *to, uint64_t *room_bytes, stru
             status = tc_error_set(err, errno == EFBIG ? TC_ELIMIT : TC_EIO, "cannot copy %s: %s", entry->fts_path,
                                   strerror(errno));
     }
-    fts_close(walk);
     return status;
 }
 

@@ -99,10 +99,8 @@ static int visit_folders(struct task *task, int (*visit)(struct task *task))
 /* Visits what is below `top` in the order of the names, and directories before and after their contents. */
 static int visit_entries(struct task *task, const char *top, int (*visit)(struct task *task, const struct entry *entry))
 {
-    char root[PATH_MAX];
-    char *const roots[] = {root, NULL};
-    snprintf(root, sizeof root, "%s", top);
-    struct entry entry = {.walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, tc_files_compare_entries)};
+    TC_AUTO_TREE walk = tc_files_walk(top, TC_FILES_OWN_TREE);
+    struct entry entry = {.walk = walk};
     int status = 0;
     if (!entry.walk)
         return report_errno(task, "read", task->folder->at);
@@ -115,7 +113,6 @@ static int visit_entries(struct task *task, const char *top, int (*visit)(struct
         else if (*below)
             status = visit(task, &entry);
     }
-    fts_close(entry.walk);
     return status;
 }
 

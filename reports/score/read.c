@@ -10,7 +10,6 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <fts.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -271,9 +270,7 @@ static int read_file(struct tc_scores *s, const char *path, struct tc_error *err
 
 int tc_scores_read(struct tc_scores *s, const char *path, struct tc_error *err)
 {
-    /* NOLINTNEXTLINE(performance-no-int-to-ptr): fts_open does not change its arguments */
-    char *const paths[] = {(char *)(uintptr_t)path, NULL};
-    FTS *tree = fts_open(paths, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, tc_files_compare_entries);
+    TC_AUTO_TREE tree = tc_files_walk(path, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR);
     size_t files = 0;
     int status = tree ? 0 : tc_error_set(err, TC_ENOT_FOUND, "'%s': %s", path, strerror(errno));
     for (const FTSENT *e; status == 0 && (e = fts_read(tree));) {
@@ -286,8 +283,6 @@ int tc_scores_read(struct tc_scores *s, const char *path, struct tc_error *err)
             files++;
         }
     }
-    if (tree)
-        fts_close(tree);
     if (status < 0 || files > 0)
         return status;
     return tc_error_set(err, TC_ENOT_FOUND,

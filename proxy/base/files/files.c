@@ -5,7 +5,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdatomic.h>
@@ -32,6 +31,12 @@ void tc_files_close_file(FILE **file)
 {
     if (*file)
         (void)fclose(*file);
+}
+
+void tc_files_close_tree(FTS **tree)
+{
+    if (*tree)
+        (void)fts_close(*tree);
 }
 
 void tc_files_close_dir(DIR **dir)
@@ -246,7 +251,7 @@ static void visit_file(struct walk *w, const char *path, const struct stat *st)
 static void walk_tree(const char *path, struct walk *w) /* NOLINT(misc-no-recursion): as deep as marks are nested */
 {
     const bool is_removing = w->task == WALK_EMPTY || w->task == WALK_REMOVE || w->task == WALK_DISCARD;
-    FTS *tree = fts_open((char *[]){(char *)path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
+    TC_AUTO_TREE tree = fts_open((char *[]){(char *)path, NULL}, TC_FILES_OWN_TREE, NULL);
     for (FTSENT *entry; tree && !w->foreign[0] && (entry = fts_read(tree));) {
         const char *at = entry->fts_path;
         const bool is_below = entry->fts_level > 0, is_entering = entry->fts_info == FTS_D;
@@ -266,8 +271,6 @@ static void walk_tree(const char *path, struct walk *w) /* NOLINT(misc-no-recurs
             (void)rmdir(at);
         }
     }
-    if (tree)
-        fts_close(tree);
 }
 
 bool tc_files_free(const char *dir, const char *name)
@@ -493,9 +496,14 @@ void tc_files_seal(void)
             seal(dir, rewritten);
 }
 
-int tc_files_compare_entries(const FTSENT **a, const FTSENT **b)
+static int compare_entries(const FTSENT **a, const FTSENT **b)
 {
     return strcmp((*a)->fts_name, (*b)->fts_name);
+}
+
+FTS *tc_files_walk(const char *path, int options)
+{
+    return fts_open((char *[]){(char *)path, NULL}, options, compare_entries);
 }
 
 void tc_files_close(int fd)

@@ -85,13 +85,19 @@ void tc_files_close(int fd);
  * for reading, since an error of closing is lost. A Lua error skips that. */
 #define TC_AUTO_FILE __attribute__((cleanup(tc_files_close_file))) FILE *
 #define TC_AUTO_DIR  __attribute__((cleanup(tc_files_close_dir))) DIR *
+#define TC_AUTO_TREE __attribute__((cleanup(tc_files_close_tree))) FTS *
+void tc_files_close_tree(FTS **tree);
 void tc_files_close_file(FILE **file);
 void tc_files_close_dir(DIR **dir);
 
 /* The error for a path that could not be made or written, with errno `reason`. */
 int tc_files_fail(const char *path, int reason, struct tc_error *err);
 
-/* For fts_open: by name. A fixed order, since a program or a copy may depend on that of the entries. */
-int tc_files_compare_entries(const FTSENT **a, const FTSENT **b);
+/* Opens a walk with the options of fts_open. It goes by name, since a program or a copy may depend on the order of the
+ * entries. NULL with errno. */
+FTS *tc_files_walk(const char *path, int options);
+
+/* The options of a walk that follows no link and enters no other file system. */
+#define TC_FILES_OWN_TREE (FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV)
 
 #endif

@@ -5,7 +5,6 @@
 #include "reports/document/write.h"
 
 #include <errno.h>
-#include <fts.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -79,10 +78,8 @@ static int add_file(struct files *files, const char *path, struct tc_error *err)
 /* Adds the file, or the histories below the folder. */
 static int list_files(struct files *files, const char *path, struct tc_error *err)
 {
-    /* NOLINTNEXTLINE(performance-no-int-to-ptr): fts_open does not change its arguments */
-    char *const paths[] = {(char *)(uintptr_t)path, NULL};
     const size_t before = files->count;
-    FTS *tree = fts_open(paths, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, tc_files_compare_entries);
+    TC_AUTO_TREE tree = tc_files_walk(path, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR);
     if (!tree)
         return tc_error_set(err, TC_EUSAGE, "'%s': %s", path, strerror(errno));
     int rc = 0;
@@ -95,7 +92,6 @@ static int list_files(struct files *files, const char *path, struct tc_error *er
         else if (is_given || ((e->fts_info == FTS_F || e->fts_info == FTS_SL) && is_history_name(e->fts_name)))
             rc = add_file(files, e->fts_path, err);
     }
-    fts_close(tree);
     if (rc == 0 && files->count == before)
         return tc_error_set(
             err, TC_EUSAGE,

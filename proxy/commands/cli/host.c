@@ -206,7 +206,7 @@ json_t *tc_command_set_budget(const struct tc_arguments *a, json_t *spec, struct
 static uint64_t hash_modules(const char *dir, int depth)
 {
     uint64_t hash = 0;
-    FTS *tree = fts_open((char *[]){(char *)dir, NULL}, FTS_LOGICAL, tc_files_compare_entries);
+    TC_AUTO_TREE tree = tc_files_walk(dir, FTS_LOGICAL);
     for (FTSENT *entry; tree && (entry = fts_read(tree));) {
         const char *path = entry->fts_path, *suffix = strrchr(entry->fts_name, '.');
         uint64_t of_file;
@@ -216,8 +216,6 @@ static uint64_t hash_modules(const char *dir, int depth)
             tc_decisions_content(&path, 1, &of_file, NULL) == 0)
             hash = tc_random_mix(tc_random_mix_text(hash, entry->fts_name), of_file);
     }
-    if (tree)
-        (void)fts_close(tree);
     return hash;
 }
 

@@ -11,7 +11,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
-#include <fts.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -158,9 +157,7 @@ static bool is_log(const char *name)
 static void add_directory(void *self, const char *path)
 {
     struct disk *disk = self;
-    char root[PATH_MAX];
-    snprintf(root, sizeof root, "%s", path);
-    FTS *tree = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
+    TC_AUTO_TREE tree = fts_open((char *[]){(char *)path, NULL}, TC_FILES_OWN_TREE, NULL);
     disk->is_unknown |= !tree;
     for (const FTSENT *entry; tree && !disk->is_unknown && (entry = fts_read(tree));) {
         disk->is_unknown = ++disk->entries > ENTRIES_MAX || (entry->fts_info == FTS_DNR && entry->fts_errno != ENOENT);
@@ -171,8 +168,6 @@ static void add_directory(void *self, const char *path)
         if (!is_log(entry->fts_name) && !is_log(entry->fts_parent->fts_name))
             disk->sample->of[TC_RESOURCE_DATA] += bytes;
     }
-    if (tree)
-        fts_close(tree);
 }
 
 static void read_disk(struct tc_sampler *sampler, uint16_t node, struct tc_usage_sample *sample)

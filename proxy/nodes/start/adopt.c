@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/sendfile.h>
@@ -61,11 +60,10 @@ static int adopt_entry(const FTSENT *entry, const char *to, uint64_t *bytes_left
 
 int tc_adopt_files(const char *from, const char *to, uint64_t bytes_max, struct tc_error *err)
 {
-    char *const roots[] = {(char *)(uintptr_t)from, NULL};
     char path[PATH_SIZE];
     int status = 0;
     const bool is_hidden = are_owners_hidden();
-    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
+    TC_AUTO_TREE walk = tc_files_walk(from, TC_FILES_OWN_TREE);
     if (!walk)
         return tc_error_set(err, TC_EIO, "%s: cannot be read: %s", from, strerror(errno));
     for (FTSENT *entry; status == 0 && (entry = fts_read(walk));) {
@@ -74,6 +72,5 @@ int tc_adopt_files(const char *from, const char *to, uint64_t bytes_max, struct 
         snprintf(path, sizeof path, "%s%s", to, entry->fts_path + strlen(from));
         status = adopt_entry(entry, path, &bytes_max, err);
     }
-    fts_close(walk);
     return status;
 }

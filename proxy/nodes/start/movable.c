@@ -5,7 +5,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,14 +15,6 @@
 #define ENTRIES_MAX 256 /* below one directory */
 #define LEVELS_MAX  4   /* below which no directory is looked for */
 #define PAGE_BYTES  4096
-
-static FTS *open_walk(const char *path)
-{
-    char root[PATH_MAX];
-    char *const roots[] = {root, NULL};
-    (void)snprintf(root, sizeof root, "%s", path);
-    return fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, tc_files_compare_entries);
-}
 
 /* Programs are not copied, because the changes may be on a file system that is mounted noexec. */
 static bool can_copy(const FTSENT *entry, dev_t device)
@@ -40,7 +31,7 @@ static bool reserve_room(const char *directory, dev_t device, struct tc_movable_
 {
     uint64_t bytes = 0;
     size_t entries = 0;
-    FTS *walk = open_walk(directory);
+    TC_AUTO_TREE walk = tc_files_walk(directory, TC_FILES_OWN_TREE);
     bool fits = walk != NULL;
     for (const FTSENT *entry; fits && (entry = fts_read(walk));) {
         if (entry->fts_info == FTS_F)
@@ -48,8 +39,6 @@ static bool reserve_room(const char *directory, dev_t device, struct tc_movable_
         entries += entry->fts_info != FTS_DP;
         fits = can_copy(entry, device) && entries <= ENTRIES_MAX && bytes <= TC_MOVABLE_BYTES && bytes <= budget->bytes;
     }
-    if (walk)
-        fts_close(walk);
     budget->entries -= entries < budget->entries ? entries : budget->entries;
     budget->bytes -= fits ? bytes : 0;
     return fits;
@@ -84,13 +73,11 @@ static bool copy_directory(const char *from, const char *to)
     char path[PATH_MAX];
     if (tc_files_make_path(to, NULL) < 0 || setxattr(to, opaque, "y", 1, 0))
         return false;
-    FTS *walk = open_walk(from);
+    TC_AUTO_TREE walk = tc_files_walk(from, TC_FILES_OWN_TREE);
     bool is_complete = walk != NULL;
     for (const FTSENT *entry; is_complete && (entry = fts_read(walk));)
         is_complete = snprintf(path, sizeof path, "%s%s", to, entry->fts_path + strlen(from)) < (int)sizeof path &&
                       copy_entry(entry, path);
-    if (walk)
-        fts_close(walk);
     if (!is_complete)
         (void)removexattr(to, opaque);
     return true;
@@ -99,7 +86,7 @@ static bool copy_directory(const char *from, const char *to)
 void tc_copy_movable(const char *from, const char *to, struct tc_movable_budget *budget)
 {
     char path[PATH_MAX];
-    FTS *walk = open_walk(from);
+    TC_AUTO_TREE walk = tc_files_walk(from, TC_FILES_OWN_TREE);
     if (!walk)
         return;
     for (FTSENT *entry; budget->entries > 0 && (entry = fts_read(walk));) {
@@ -117,5 +104,4 @@ void tc_copy_movable(const char *from, const char *to, struct tc_movable_budget 
         if (fits || is_left_out)
             (void)fts_set(walk, entry, FTS_SKIP);
     }
-    fts_close(walk);
 }
