@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "proxy/base/characters.h"
@@ -39,18 +40,13 @@ struct tc_said tc_say_number(uint64_t number)
 {
     struct tc_said said = {0};
     struct tc_text t = tc_text_begin(said.text, sizeof said.text);
-    char digits[32]; /* 20 digits, 6 commas and the end */
-    size_t at = sizeof digits;
-    uint32_t count = 0;
-    digits[--at] = '\0';
-    do {
-        if (count > 0 && count % 3 == 0)
-            digits[--at] = ',';
-        digits[--at] = (char)('0' + number % 10);
-        number /= 10;
-        count++;
-    } while (number > 0);
-    tc_text_add(&t, "%s", digits + at);
+    char digits[24];
+    const int len = snprintf(digits, sizeof digits, "%" PRIu64, number);
+    for (int i = 0; i < len; i++) {
+        if (i > 0 && (len - i) % 3 == 0)
+            add_byte(&t, ',');
+        add_byte(&t, digits[i]);
+    }
     return said;
 }
 

@@ -1,5 +1,7 @@
 #include "shell.h"
 
+#include "words.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -12,29 +14,6 @@ static bool needs_no_quotes(const char *word)
     return *word && word[strspn(word, PLAIN "@%=:,")] == 0;
 }
 
-static size_t count_quoted_bytes(const char *word)
-{
-    size_t size = 2;
-    for (const char *c = word; *c; c++)
-        size += *c == '\'' ? 4 : 1;
-    return size;
-}
-
-static void write_quoted(char *to, const char *word)
-{
-    *to++ = '\'';
-    for (const char *c = word; *c; c++) {
-        if (*c == '\'') {
-            memcpy(to, "'\\''", 4);
-            to += 4;
-        } else {
-            *to++ = *c;
-        }
-    }
-    *to++ = '\'';
-    *to = 0;
-}
-
 static bool is_truncated(const char *line, size_t len)
 {
     return len >= strlen(TRUNCATED) && strcmp(line + len - strlen(TRUNCATED), TRUNCATED) == 0;
@@ -42,20 +21,19 @@ static bool is_truncated(const char *line, size_t len)
 
 void tc_shell_add(char *line, size_t size, const char *word)
 {
-    const size_t used = strlen(line), space = used > 0, mark = strlen(TRUNCATED);
-    const size_t need = needs_no_quotes(word) ? strlen(word) : count_quoted_bytes(word);
+    const size_t used = strlen(line);
+    const char *quote = needs_no_quotes(word) ? "" : "'";
+    struct tc_text t = {line, size, used};
     if (is_truncated(line, used))
         return;
-    if (used + space + need + mark >= size) {
-        snprintf(line + used, size - used, "%s", TRUNCATED);
-        return;
+    tc_text_add(&t, "%s%s", used > 0 ? " " : "", quote);
+    for (size_t len; *word; word += len + (word[len] != '\0')) {
+        len = strcspn(word, "'");
+        tc_text_add(&t, "%.*s%s", (int)len, word, word[len] ? "'\\''" : "");
     }
-    if (space)
-        line[used] = ' ';
-    if (needs_no_quotes(word))
-        memcpy(line + used + space, word, need + 1);
-    else
-        write_quoted(line + used + space, word);
+    tc_text_add(&t, "%s", quote);
+    if (t.len + strlen(TRUNCATED) >= size)
+        snprintf(line + used, size - used, "%s", TRUNCATED);
 }
 
 void tc_shell_option(char *line, size_t size, const char *name, const char *value)

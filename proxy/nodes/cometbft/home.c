@@ -1,73 +1,53 @@
 #include "home.h"
 #include "network.h"
 
+#include "proxy/base/words.h"
 #include "proxy/wire/link/secret.h"
 #include "rpc_parts.h"
 
 #include <inttypes.h>
 #include <sodium.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define GENESIS_POWER 10 /* the kvstore reduces a power by one for each evidence, which must not cost the quorum */
 #define BASE64_KEY    sodium_base64_ENCODED_LEN(64, sodium_base64_VARIANT_ORIGINAL)
 
-/* Text in a buffer of fixed size. */
-struct out {
-    char *text;
-    size_t size, len;
-    bool full;
-};
-
-__attribute__((format(printf, 2, 3))) static void append(struct out *o, const char *format, ...)
+static int get_result(const struct tc_text *o)
 {
-    va_list values;
-    va_start(values, format);
-    const int len = vsnprintf(o->text + o->len, o->size - o->len, format, values);
-    va_end(values);
-    if (len < 0 || (size_t)len >= o->size - o->len)
-        o->full = true;
-    else
-        o->len += (size_t)len;
+    return o->len + 1 >= o->size ? TC_ELIMIT : (int)o->len;
 }
 
-static int get_result(const struct out *o)
-{
-    return o->full ? TC_ELIMIT : (int)o->len;
-}
-
-static void append_base64(struct out *o, const uint8_t *bytes, size_t len)
+static void append_base64(struct tc_text *o, const uint8_t *bytes, size_t len)
 {
     char text[BASE64_KEY];
     sodium_bin2base64(text, sizeof text, bytes, len, sodium_base64_VARIANT_ORIGINAL);
-    append(o, "\"%s\"", text);
+    tc_text_add(o, "\"%s\"", text);
     sodium_memzero(text, sizeof text);
 }
 
-static void append_address(struct out *o, const struct tc_cometbft_node *node)
+static void append_address(struct tc_text *o, const struct tc_cometbft_node *node)
 {
     uint8_t address[TC_KEY_ADDRESS_SIZE];
     tc_key_address(node->validator_key + 32, address);
-    append(o, "\"");
+    tc_text_add(o, "\"");
     for (size_t i = 0; i < sizeof address; i++)
-        append(o, "%02X", address[i]);
-    append(o, "\"");
+        tc_text_add(o, "%02X", address[i]);
+    tc_text_add(o, "\"");
 }
 
-static void append_public_key(struct out *o, const uint8_t *public_key)
+static void append_public_key(struct tc_text *o, const uint8_t *public_key)
 {
-    append(o, "{\"type\": \"tendermint/PubKeyEd25519\", \"value\": ");
+    tc_text_add(o, "{\"type\": \"tendermint/PubKeyEd25519\", \"value\": ");
     append_base64(o, public_key, 32);
-    append(o, "}");
+    tc_text_add(o, "}");
 }
 
-static void append_secret_key(struct out *o, const uint8_t *secret_key)
+static void append_secret_key(struct tc_text *o, const uint8_t *secret_key)
 {
-    append(o, "{\"type\": \"tendermint/PrivKeyEd25519\", \"value\": ");
+    tc_text_add(o, "{\"type\": \"tendermint/PrivKeyEd25519\", \"value\": ");
     append_base64(o, secret_key, 64);
-    append(o, "}");
+    tc_text_add(o, "}");
 }
 
 /* ---- nodes ---- */
@@ -105,55 +85,55 @@ int tc_cometbft_genesis(const struct tc_cometbft_net *net, char *out, size_t siz
 {
     uint64_t total = 0;
     uint32_t count = 0;
-    struct out o = {.text = out, .size = size};
-    append(&o, "{\n  \"genesis_time\": \"2020-01-01T00:00:00Z\",\n  \"chain_id\": \"%s\",\n", net->chain_id);
-    append(&o, "  \"initial_height\": \"1\",\n");
+    struct tc_text o = {.buffer = out, .size = size};
+    tc_text_add(&o, "{\n  \"genesis_time\": \"2020-01-01T00:00:00Z\",\n  \"chain_id\": \"%s\",\n", net->chain_id);
+    tc_text_add(&o, "  \"initial_height\": \"1\",\n");
     if (net->vote_extensions_height > 0)
-        append(&o,
-               "  \"consensus_params\": {\n"
-               "    \"block\": {\"max_bytes\": \"4194304\", \"max_gas\": \"-1\"},\n"
-               "    \"evidence\": {\"max_age_num_blocks\": \"100000\", \"max_age_duration\": \"172800000000000\", "
-               "\"max_bytes\": \"1048576\"},\n"
-               "    \"validator\": {\"pub_key_types\": [\"ed25519\"]},\n    \"version\": {\"app\": \"0\"},\n"
-               "    \"abci\": {\"vote_extensions_enable_height\": \"%u\"},\n" /* v0.38; v1.0: */
-               "    \"feature\": {\"vote_extensions_enable_height\": \"%u\"}\n  },\n",
-               net->vote_extensions_height, net->vote_extensions_height);
-    append(&o, "  \"validators\": [");
+        tc_text_add(&o,
+                    "  \"consensus_params\": {\n"
+                    "    \"block\": {\"max_bytes\": \"4194304\", \"max_gas\": \"-1\"},\n"
+                    "    \"evidence\": {\"max_age_num_blocks\": \"100000\", \"max_age_duration\": \"172800000000000\", "
+                    "\"max_bytes\": \"1048576\"},\n"
+                    "    \"validator\": {\"pub_key_types\": [\"ed25519\"]},\n    \"version\": {\"app\": \"0\"},\n"
+                    "    \"abci\": {\"vote_extensions_enable_height\": \"%u\"},\n" /* v0.38; v1.0: */
+                    "    \"feature\": {\"vote_extensions_enable_height\": \"%u\"}\n  },\n",
+                    net->vote_extensions_height, net->vote_extensions_height);
+    tc_text_add(&o, "  \"validators\": [");
     for (uint32_t i = 0; net->powers && i < net->count; i++)
         total += net->powers[i];
     for (uint32_t i = 0; i < net->count; i++) {
         if (total > 0 && net->powers[i] == 0) /* without a vote */
             continue;
-        append(&o, "%s\n    {\"address\": ", count++ > 0 ? "," : "");
+        tc_text_add(&o, "%s\n    {\"address\": ", count++ > 0 ? "," : "");
         append_address(&o, &net->nodes[i]);
-        append(&o, ", \"pub_key\": ");
+        tc_text_add(&o, ", \"pub_key\": ");
         append_public_key(&o, net->nodes[i].validator_key + 32);
         const uint64_t power = total > 0 ? net->powers[i] : GENESIS_POWER;
-        append(&o, ", \"power\": \"%" PRIu64 "\", \"name\": \"node%u\"}", power, i);
+        tc_text_add(&o, ", \"power\": \"%" PRIu64 "\", \"name\": \"node%u\"}", power, i);
     }
-    append(&o, "\n  ],\n  \"app_hash\": \"\"\n}\n");
+    tc_text_add(&o, "\n  ],\n  \"app_hash\": \"\"\n}\n");
     return get_result(&o);
 }
 
 int tc_cometbft_validator_key(const struct tc_cometbft_node *node, char *out, size_t size)
 {
-    struct out o = {.text = out, .size = size};
-    append(&o, "{\n  \"address\": ");
+    struct tc_text o = {.buffer = out, .size = size};
+    tc_text_add(&o, "{\n  \"address\": ");
     append_address(&o, node);
-    append(&o, ",\n  \"pub_key\": ");
+    tc_text_add(&o, ",\n  \"pub_key\": ");
     append_public_key(&o, node->validator_key + 32);
-    append(&o, ",\n  \"priv_key\": ");
+    tc_text_add(&o, ",\n  \"priv_key\": ");
     append_secret_key(&o, node->validator_key);
-    append(&o, "\n}\n");
+    tc_text_add(&o, "\n}\n");
     return get_result(&o);
 }
 
 int tc_cometbft_node_key(const struct tc_cometbft_node *node, char *out, size_t size)
 {
-    struct out o = {.text = out, .size = size};
-    append(&o, "{\"priv_key\": ");
+    struct tc_text o = {.buffer = out, .size = size};
+    tc_text_add(&o, "{\"priv_key\": ");
     append_secret_key(&o, node->node_key);
-    append(&o, "}\n");
+    tc_text_add(&o, "}\n");
     return get_result(&o);
 }
 
@@ -161,19 +141,20 @@ int tc_cometbft_node_key(const struct tc_cometbft_node *node, char *out, size_t 
  * timeouts are short, so that a run has many heights. */
 int tc_cometbft_config(const struct tc_cometbft_place *place, char *out, size_t size)
 {
-    struct out o = {.text = out, .size = size};
+    struct tc_text o = {.buffer = out, .size = size};
     const unsigned long long propose_ms = place->propose_ns / 1000000;
-    append(&o,
-           "proxy_app = \"%s\"\nmoniker = \"node%u\"\nlog_level = \"info\"\nlog_format = \"json\"\n"
-           "[rpc]\nladdr = \"tcp://%s\"\npprof_laddr = \"\"\n"
-           "[p2p]\nladdr = \"tcp://%s\"\npersistent_peers = \"%s\"\npex = false\naddr_book_strict = false\n"
-           "allow_duplicate_ip = true\nflush_throttle_timeout = \"10ms\"\n",
-           place->application, place->index, place->rpc_address, place->p2p_address, place->persistent_peers);
-    append(&o,
-           "[consensus]\ntimeout_propose = \"%llums\"\ntimeout_prevote = \"%llums\"\ntimeout_precommit = \"%llums\"\n"
-           "timeout_commit = \"%llums\"\npeer_gossip_sleep_duration = \"10ms\"\n"
-           "peer_query_maj23_sleep_duration = \"500ms\"\n",
-           propose_ms, propose_ms * 3 / 10, propose_ms * 3 / 10, propose_ms / 5);
+    tc_text_add(&o,
+                "proxy_app = \"%s\"\nmoniker = \"node%u\"\nlog_level = \"info\"\nlog_format = \"json\"\n"
+                "[rpc]\nladdr = \"tcp://%s\"\npprof_laddr = \"\"\n"
+                "[p2p]\nladdr = \"tcp://%s\"\npersistent_peers = \"%s\"\npex = false\naddr_book_strict = false\n"
+                "allow_duplicate_ip = true\nflush_throttle_timeout = \"10ms\"\n",
+                place->application, place->index, place->rpc_address, place->p2p_address, place->persistent_peers);
+    tc_text_add(
+        &o,
+        "[consensus]\ntimeout_propose = \"%llums\"\ntimeout_prevote = \"%llums\"\ntimeout_precommit = \"%llums\"\n"
+        "timeout_commit = \"%llums\"\npeer_gossip_sleep_duration = \"10ms\"\n"
+        "peer_query_maj23_sleep_duration = \"500ms\"\n",
+        propose_ms, propose_ms * 3 / 10, propose_ms * 3 / 10, propose_ms / 5);
     return get_result(&o);
 }
 
