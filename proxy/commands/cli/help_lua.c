@@ -226,16 +226,18 @@ static struct parameters read_parameters(const char *signature)
     return out;
 }
 
-static void print_text(const struct tc_api_row *row)
+static void print_text(const char *lead, const struct tc_api_row *row)
 {
-    printf("---`%s`%s%s. %s\n", row->signature, *row->gives ? " → " : "", row->gives, row->text);
+    const int first_paragraph = (int)strcspn(row->text, "\n");
+    printf("%s`%s`%s%s. %.*s\n", lead, row->signature, *row->gives ? " → " : "", row->gives, first_paragraph,
+           row->text);
 }
 
 /* "function turncoat.Context:leader(view) end" with its annotations; `owner` is "" for a global. */
 static void print_function(const struct tc_api_row *row, const char *owner)
 {
     const struct parameters list = read_parameters(row->signature);
-    print_text(row);
+    print_text("---", row);
     for (size_t i = 0; i < list.count; i++)
         printf("---@param %s%s %s\n", list.items[i].name, list.items[i].is_optional || list.is_loose ? "?" : "",
                list.is_loose ? "any" : GET(parameter_types, list.items[i].name));
@@ -281,7 +283,7 @@ static void print_field(const struct tc_api_row *row)
         print_written_type(row);
     else
         printf("%s", GET(result_types, row->gives));
-    printf(" `%s`%s%s. %s\n", row->signature, *row->gives ? " → " : "", row->gives, row->text);
+    print_text(" ", row);
 }
 
 static bool is_method(const struct tc_api_row *row)
@@ -319,7 +321,7 @@ static void print_global(const struct tc_api_row *row)
         if (strcmp(lua_globals[i], row->name) == 0)
             return;
     if (declared) {
-        print_text(row);
+        print_text("---", row);
         printf("%s\n\n", declared);
     } else {
         print_function(row, "");

@@ -40,7 +40,7 @@ bool tc_help_word(const char *name)
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
         if (!is_named(words[i].names, name))
             continue;
-        char text[1024];
+        char text[8192];
         snprintf(text, sizeof text, "%.*s: %s", (int)strcspn(words[i].names, "|"), words[i].names, words[i].text);
         tc_print_folded(text, 0, 90);
         if (is_named(words[i].names, "exit"))

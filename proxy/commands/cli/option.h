@@ -95,7 +95,7 @@ void tc_help_command(enum tc_command_id command);
 void tc_help_man(void);
 void tc_help_exit_codes(void);
 
-/* Prints text in lines of at most `width` columns. Lines after the first are indented. */
+/* Prints text in lines of at most `width` columns, and keeps its line breaks. Lines after the first are indented. */
 void tc_print_folded(const char *text, int indent, int width);
 
 /* Prints the completion for "bash", "zsh" or "fish". False for another shell. */

@@ -84,15 +84,15 @@ void tc_print_folded(const char *text, int indent, int width)
 {
     int column = 0;
     while (*text) {
-        size_t len = strcspn(text, " ");
-        if (column && column + 1 + (int)len > width) {
+        size_t len = strcspn(text, " \n");
+        if (column && (text[-1] == '\n' || column + 1 + (int)len > width)) {
             printf("\n%*s", indent, "");
             column = 0;
         }
         printf("%s%.*s", column ? " " : "", (int)len, text);
         column += (int)len + (column ? 1 : 0);
         text += len;
-        text += strspn(text, " ");
+        text += strspn(text, " \n");
     }
     printf("\n");
 }
