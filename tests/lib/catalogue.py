@@ -21,6 +21,7 @@ MARK = "<!-- The rest is generated. To rewrite it: TC_GOLDEN_UPDATE=1 tests/run 
 NEED_SCHEMAS = ("smartbft", "relab-hotstuff")
 PROBED = ("pbft", "hotstuff", "chained-hotstuff", "tendermint", "aleph")
 STRING = r'"(?:[^"\\]|\\.)*"'
+ITEM = r"- |\d+\. "  # the beginning of an item of a list
 # The pages of keys, each with its scopes of lua/host/api/api.h and their headings.
 KEYS = {
     "attack": {"ATTACK": "The attack file", "HANDLER": "Handlers", "VERDICT": "Actions", "CONTEXT": "The context `c`",
@@ -87,7 +88,7 @@ def read_table(path: str, macro: str) -> list[list[str]]:
 
 def read_entries(kind: str, names: Iterable[str]) -> dict[str, str]:
     """The explanations in catalogue.def, which must have exactly these names."""
-    found = {name: prose(text) + ("\n\n" + prose(needs, "**Needs:** ") if needs else "")
+    found = {name: paragraphs(text) + ("\n\n" + prose(needs, "**Needs:** ") if needs else "")
              for of, name, text, needs in read_table("proxy/commands/cli/catalogue.def", "TC_ENTRY") if of == kind}
     if differing := set(found) ^ set(names):
         sys.exit(f"proxy/commands/cli/catalogue.def and the program differ in the {kind} {', '.join(sorted(differing))}")
@@ -97,13 +98,26 @@ def read_entries(kind: str, names: Iterable[str]) -> dict[str, str]:
 # ---- Markdown ----
 
 def prose(text: str, lead: str = "") -> str:
-    """A paragraph of plain text after `lead`, which is Markdown. It is an item of a list if `lead` begins with a dash."""
+    """A paragraph of plain text after `lead`, which is Markdown. It is an item of a list if `lead` begins as one."""
     parts = re.sub(r"'(turncoat [^'`]*)'", r"`\1`", " ".join(text.split())).split("`")
     parts[::2] = [re.sub(r"([\\*<]|(?<=\])\()", r"\\\1", part) for part in parts[::2]]
     parts[1::2] = [part.replace(" ", "\0") for part in parts[1::2]]
     whole = re.sub(r" (?=([-+>#=]|\d+[.)]) )", "\0", "`".join(parts))  # these would begin a new block at the start of a line
-    indent = "  " if lead.startswith("-") else ""
+    indent = " " * len(item[0]) if (item := re.match(ITEM, lead)) else ""
     return textwrap.fill(lead + whole, 120, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False).replace("\0", " ")
+
+
+def paragraphs(text: str) -> str:
+    """A text of a .def table, in which each line is a paragraph or an item of a list."""
+    blocks: list[str] = []
+    for line in text.split("\n"):
+        lead = item[0] if (item := re.match(ITEM, line)) else ""
+        block = prose(line.removeprefix(lead), lead)
+        if lead and blocks and re.match(ITEM, blocks[-1]):
+            blocks[-1] += "\n" + block
+        else:
+            blocks.append(block)
+    return "\n\n".join(blocks)
 
 
 def sentence(text: str) -> str:
@@ -153,7 +167,9 @@ def attacks() -> Blocks:
         others = [protocol for protocol in fitting if protocol not in fits]
         most = "all protocols and models" + (" except " + ", ".join(others) if others else "")
         yield f"## {name}"
-        yield prose(summary) + f"\n([script](../../../lua/attacks/{name}.lua))"
+        first, _, details = summary.partition("\n")
+        yield prose(first) + f"\n([script](../../../lua/attacks/{name}.lua))"
+        yield paragraphs(details)
         yield facts({"Needs": " ".join(map(sentence, said("needs"))),
                      "Reads messages": ", ".join(re.findall(r"all kinds|\w+", "".join(said("messages")))),
                      "Expects": " ".join(sentence(part) for part in "".join(said("asserts")).split("; ") if part),
@@ -163,7 +179,7 @@ def attacks() -> Blocks:
             yield "Arguments:"
             yield definitions(arguments)
     yield "## Conformance tests"
-    yield "Each of these attacks plays one scenario of a protocol's paper. [Their chapter](../conformance.md) says how to use them."
+    yield "Each of these attacks plays one scenario of a protocol's paper. [Their section](../attacks.md#conformance-tests) says how to use them."
     for name, summary in list_conformance().items():
         said = functools.partial(read_labelled, ask("help", f"lua/conformance/{name}.lua"))
         yield f"### {name}"
@@ -289,6 +305,20 @@ def families() -> Blocks:
             yield from (f"### The oracle {oracle}", prose(sentence(text)), *advise(oracle, ""), *advise(oracle, "####"))
 
 
+def glossary() -> Blocks:
+    path = "proxy/commands/cli/word.def"
+    rows = iter(read_table(path, "TC_WORD"))
+    for heading in re.findall(r"^(?:/\* ---- (.*) ---- \*/|TC_WORD)", Path(path).read_text(), re.M):
+        if heading:
+            yield f"## {heading.capitalize()}"
+            continue
+        names, text, see = next(rows)
+        name, *others = names.split("|")
+        places = [f"[{place}](../{place})" if place.endswith(".md") else f"`{place}`" for place in see.split("|")]
+        yield from (f"### {name}", prose(", ".join(others) + ".", "Also: ") if others else "", paragraphs(text))
+        yield f"See {', '.join(places)}."
+
+
 def commands() -> Blocks:
     for name in re.findall(r"^  ([a-z]+)  ", ask("help"), re.M):
         usage, text, options, page = ask("help", name).split("\n\n")
@@ -306,12 +336,12 @@ def keys(scopes: dict[str, str]) -> Blocks:
     for scope, heading in scopes.items():
         yield f"## {heading}"
         for _, name, signature, gives, text in (row for row in table if row[0] == scope):
-            yield from (f"### {name}", f"`{signature}`" + (prose(gives, " → ") if gives else ""), prose(text))
+            yield from (f"### {name}", f"`{signature}`" + (prose(gives, " → ") if gives else ""), paragraphs(text))
 
 
 def main() -> int:
     pages = {f"keys/{name}": keys(scopes) for name, scopes in KEYS.items()} | {"keys/commands": commands()}
-    for make in (strategies, rules, excuses, metrics, notes, windows, schemes, library, families, oracles, probes, attacks):
+    for make in (strategies, rules, excuses, metrics, notes, windows, schemes, library, families, oracles, probes, attacks, glossary):
         pages[f"catalogue/{make.__name__}"] = make()
     for name, blocks in pages.items():
         path = MANUAL / f"{name}.md"

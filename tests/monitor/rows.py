@@ -129,7 +129,7 @@ def rules() -> None:
     text, tested, table = ALERTS.read_text(), (SOURCE / "tests/monitor/alerts_test.yml").read_text(), read_help("metrics")
     for name in re.findall(r"alert: (\w+)", text):
         assert f'alertname="{name}"' in tested, f"no test fires {name}"
-    for series in re.findall(r"turncoat_\w+", text + (SOURCE / "reference/manual/watch.md").read_text()):
+    for series in re.findall(r"turncoat_\w+", text + (SOURCE / "reference/manual/measure.md").read_text()):
         assert re.search(rf"--metrics: +{series.removesuffix('_bucket')}\b", table), f"{series} is not served"
     for word in re.findall(r"help: turncoat help (\w+)", text):
         assert word == "alerts" or "What to do" in " ".join(read_help(word).split()), f"help {word} gives no advice"
