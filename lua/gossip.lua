@@ -1,5 +1,5 @@
 -- by_signer(handler). The handler decides once for each message and receiver, as if signers had only direct links. This
--- file applies that decision to every copy. reference/manual/gossip.md describes the effects.
+-- file applies that decision to every copy. 'turncoat help by_signer' describes the effects.
 --
 -- A correct relayer's copy is never dropped or changed. It is held until the attack ends, which the engine counts as a
 -- slow link.

@@ -1,7 +1,7 @@
 /* Bounded recovery: while at most f nodes are faulty, a client's pending request leads to a new decision within
  * the time that the protocol's timers allow. oracles/facts/work.h defines what is pending.
  *
- * reference/manual/liveness.md says when the clock restarts, and how the bound is estimated. The estimate uses the view
+ * 'turncoat help bounded-recovery' says when the clock restarts, and how the bound is set. The estimate uses the view
  * timer in force at the restart, so that back-off from before the healing counts, and is never shorter than a client's
  * retry interval. Its factor three allows for slow machines. A measured pace replaces that factor, so that a halted
  * cluster is recognised within a run of ordinary length. A pause that the protocol makes between two decisions does not

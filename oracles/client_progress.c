@@ -1,4 +1,4 @@
-/* No client starves while others are served. reference/manual/liveness.md has the conditions of a breach.
+/* No client starves while others are served. 'turncoat help client-progress' has the conditions of a breach.
  *
  * Where clients need the answers of a quorum, facts/answers.h judges the replies. */
 #include <inttypes.h>

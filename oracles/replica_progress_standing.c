@@ -5,7 +5,7 @@
  * owes no vote without voting power, while it asks for a later view than the others vote in, while it catches up, or
  * while a faulty leader attacks, since that leader can keep its proposals from the replica.
  *
- * reference/manual/liveness.md says when a replica breaks its claim, and when the claim stays open.
+ * 'turncoat help replica-progress' says when a replica breaks its claim, and when the claim stays open.
  *
  * No excuse renews itself. The excuse for a checkpoint needs a `checkpoint` message or a `checkpoint_interval`. After
  * the attack, the run waits for a lagging replica if its machine will be correct again within 30 s. */

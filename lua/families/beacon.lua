@@ -1,4 +1,4 @@
--- What the nodes of the protocol `beacon` do with evidence of slashable votes. reference/manual/beacon.md is the
+-- What the nodes of the protocol `beacon` do with evidence of slashable votes. reference/manual/systems.md is the
 -- manual.
 
 local CASES_MAX = 1024 -- keys against which evidence is followed

@@ -82,7 +82,7 @@ local function ask_about_reports(model)
   local is_read = lists.find(changes, function(row) return row.carries[1] or (row.stated or {}).carries end)
   if is_read or not families.evaluate(model.rules).reports then return end
   local remedy = model.steps and "Let your adapter's view change carry a prepare_certificate"
-    or "Describe the report with `carries`, as the manual's coverage.md shows"
+    or "Describe the report with `carries`, as the manual's protocol.md shows"
   local names, variants = table.concat(lists.map(changes, "name"), ", "), VARIANTS[model.rules.preset] or {}
   local weaker = offer_rules(model, variants.reports or { reports = "false", adopts = "false" })
   conflicts.add(model, {

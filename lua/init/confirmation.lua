@@ -1,5 +1,5 @@
 -- Tests the roles of a description on the program, and marks the rows that the tests do not confirm. Nothing is taken
--- out of the description. stages.lua has the experiment, and reference/manual/roles.md explains the marks.
+-- out of the description. stages.lua has the experiment, and reference/manual/init.md explains the marks.
 local code, conflicts, lists = require "init.code", require "init.conflicts", require "lists"
 local presence, runs = require "init.presence", require "init.runs"
 

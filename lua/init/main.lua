@@ -73,7 +73,7 @@ end
 local function offer_standard_form(setup)
   if setup.facts.is_standard then return end
   writer.print_line("hint", "your own code can say what a message means, so that nothing is guessed. Run")
-  writer.print_line("", "'turncoat new adapter NAME.go' or NAME.rs, and see standard-form.md in the manual")
+  writer.print_line("", "'turncoat new adapter NAME.go' or NAME.rs, and see adapters.md in the manual")
 end
 
 local function print_question(section, cluster)

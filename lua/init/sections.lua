@@ -254,7 +254,7 @@ local function describe_unseen(model)
   end
   if #unseen == 0 then return nil end
   local names = table.concat(unseen, ", ")
-  local advice = "If proposals or votes belong there, describe them with `carries`, as the manual's coverage.md shows"
+  local advice = "If proposals or votes belong there, describe them with `carries`, as the manual's protocol.md shows"
   local when = model.has_left_prepared and ", even in a view change that interrupted a decision" or ""
   return describe_unknown("the contents of " .. names, ("No run has shown any contents%s. %s"):format(when, advice))
 end

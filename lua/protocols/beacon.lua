@@ -1,5 +1,5 @@
 -- Ethereum's beacon chain, seen on the standard HTTP API between validator clients and beacon nodes.
--- reference/manual/beacon.md is the manual. The chain itself is read from the lines of reference/beacon/follow.py.
+-- reference/manual/systems.md is the manual. The chain itself is read from the lines of reference/beacon/follow.py.
 --
 -- A vote names its signer only by a place in a committee, and its signature covers the chain's identity. `decode`
 -- learns both from earlier answers, and adds to each vote `validator`, `pubkey` and the `root` of its data. The first

@@ -1,4 +1,4 @@
--- The BFT orderer of Hyperledger Fabric 3: SmartBFT's messages in gRPC streams. reference/manual/fabric.md is its
+-- The BFT orderer of Hyperledger Fabric 3: SmartBFT's messages in gRPC streams. reference/manual/systems.md is its
 -- manual.
 --
 -- An orderer signs the TLS session at the start of each stream. turncoat signs that message again for its own

@@ -1,4 +1,4 @@
--- Kaia and its predecessor Klaytn: Istanbul BFT 1.0 over RLPx. reference/manual/kaia.md shows how to use this file.
+-- Kaia and its predecessor Klaytn: Istanbul BFT 1.0 over RLPx. reference/manual/systems.md shows how to use this file.
 --
 -- The messages are those of consensus/istanbul in Kaia's source, and the codes of the other messages those of
 -- node/cn/protocol.go.

@@ -1,4 +1,4 @@
--- Polygon Edge v1.3 with IBFT, which is go-ibft (IBFT 2.0) on gossipsub. reference/manual/polygon-edge.md shows a
+-- Polygon Edge v1.3 with IBFT, which is go-ibft (IBFT 2.0) on gossipsub. reference/manual/systems.md shows a
 -- cluster file.
 local schema = [[
   syntax = "proto3";

@@ -1,4 +1,4 @@
--- The cost of signatures is modelled, as reference/manual/sweep.md explains.
+-- The cost of signatures is modelled, as reference/manual/measure.md explains.
 -- The first decisions are left out, because the leader has no new-views to verify yet.
 -- The uplink is a variable, so that it applies to --cluster, too.
 return scenario "post-quantum-latency" {

@@ -1,4 +1,4 @@
--- The cost of signatures is modelled, as reference/manual/sweep.md explains.
+-- The cost of signatures is modelled, as reference/manual/measure.md explains.
 -- View 1 replaces the silent primary; a higher view means that a view change outlasted the timer.
 -- View changes carry a certificate for each decision since the last checkpoint, here some ten. Without `cache`, each repeated new-view
 -- would be verified again, and that backlog would hide the differences between the schemes. The attack lasts until the cluster recovers.

@@ -1,4 +1,4 @@
--- The kinds and members of steps, as reference/manual/standard-form.md lists them.
+-- The kinds and members of steps, as reference/manual/adapters.md lists them.
 
 ---@class StepKind
 ---@field entry string the word of its entry in `says`

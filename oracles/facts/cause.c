@@ -1,4 +1,4 @@
-/* Finds the cause of a crash (reference/manual/formats.md) and its signature (reference/manual/logs.md). */
+/* Finds the cause of a crash and its signature (reference/manual/formats.md). */
 #include "cause.h"
 
 #include "log_line.h"

@@ -1,5 +1,5 @@
 /* Infers the value of a decision that was logged without one, from the messages that the replica sent or received.
- * reference/manual/logs.md has the rules. */
+ * 'turncoat help decided' has the rules. */
 #include "derived.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* Derives the value of a decision that a replica reports without one, from the messages of its sequence number.
- * reference/manual/logs.md states the rules. Bounded: the oldest sequence numbers are dropped. Pure. */
+ * 'turncoat help decided' states the rules. Bounded: the oldest sequence numbers are dropped. Pure. */
 #ifndef TC_FACTS_DERIVED_H
 #define TC_FACTS_DERIVED_H
 

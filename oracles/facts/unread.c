@@ -1,4 +1,4 @@
-/* Counts the traffic between replicas that was not understood. reference/manual/unread.md says what counts, and how
+/* Counts the traffic between replicas that was not understood. 'turncoat help unread' says what counts, and how
  * each oracle treats it. */
 #include "unread.h"
 

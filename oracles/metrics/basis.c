@@ -4,7 +4,7 @@
  * charges is a property of the model. Rates are examined in windows, because a long stall would otherwise hide that all
  * decisions of a phase were made as fast as the model allows.
  *
- * reference/manual/thresholds.md lists the values that count as modelled. */
+ * 'turncoat help modelled' lists the values that count as modelled. */
 #include "internal.h"
 
 #include <assert.h>

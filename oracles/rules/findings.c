@@ -1,5 +1,5 @@
 /* Decides whether a premise that was not met accuses the replica, and words the finding. To raise no false alarm, it
- * counts every doubt in the replica's favour. reference/manual/justification.md lists the cases. */
+ * counts every doubt in the replica's favour. 'turncoat help justification' lists the cases. */
 #include "parts.h"
 
 #include <inttypes.h>

@@ -11,7 +11,7 @@
 
 enum tc_authentication { TC_AUTH_SIGNATURE = 0, TC_AUTH_MAC };
 
-/* Which replicas answer a get from their present state, without consensus (reference/manual/coverage.md): none; all;
+/* Which replicas answer a get from their present state, without consensus (reference/manual/protocol.md): none; all;
  * one in turn; the one that answered the client last. */
 enum tc_reads { TC_READS_ORDERED = 0, TC_READS_QUORUM, TC_READS_LOCAL, TC_READS_STICKY, TC_READS_COUNT };
 #define TC_READS_NAMES                                                                                                 \

@@ -1,5 +1,5 @@
 /* Sets of the roles that messages have. A finding names the roles that it rests on, and a protocol file can mark an
- * entry as unconfirmed. Where the two sets meet, the finding is inconclusive: see reference/manual/roles.md. */
+ * entry as unconfirmed. Where the two sets meet, the finding is inconclusive: see reference/manual/init.md. */
 #ifndef TC_PROTOCOL_ROLES_H
 #define TC_PROTOCOL_ROLES_H
 

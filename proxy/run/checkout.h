@@ -1,5 +1,5 @@
 /* Fits a recording to the user's checkout and shell. A recording has the absolute paths and the environment of the
- * machine that made it. reference/manual/replay.md has the rules. */
+ * machine that made it. 'turncoat help repeat' has the rules. */
 #ifndef TC_RUN_CHECKOUT_H
 #define TC_RUN_CHECKOUT_H
 

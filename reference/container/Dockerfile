@@ -1,4 +1,4 @@
-# turncoat with Docker's client, ssh and kubectl, for amd64 and arm64. reference/manual/container.md says how to build and run it.
+# turncoat with Docker's client, ssh and kubectl, for amd64 and arm64. reference/manual/install.md says how to build and run it.
 # Debian 12 would not do: current engines refuse its Docker client.
 FROM debian:13-slim AS base
 

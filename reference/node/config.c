@@ -1,6 +1,6 @@
 /* Configuration files. The same table of keys drives reading and writing, so that both always support the same keys.
  *
- * reference/manual/reference-replicas.md describes the keys. */
+ * reference/manual/formats.md describes the keys. */
 #include "config.h"
 
 #include "proxy/base/clean.h"

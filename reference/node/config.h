@@ -1,7 +1,7 @@
 /* The configuration file of a reference node (JSON), and key files. `turncoat replica` and `turncoat client` read them;
  * `turncoat demo` and the launcher write them.
  *
- * reference/manual/reference-replicas.md has both formats. */
+ * reference/manual/formats.md has both formats. */
 #ifndef TC_CONFIG_H
 #define TC_CONFIG_H
 

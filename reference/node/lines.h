@@ -1,5 +1,5 @@
 /* The JSON lines that replicas and clients print. Each observation is one line, written with one write(2).
- * reference/manual/reference-replicas.md has the format. */
+ * reference/manual/formats.md has the format. */
 #ifndef TC_LINES_H
 #define TC_LINES_H
 

@@ -1,7 +1,7 @@
 /* Reads without consensus (OSDI'99 §5.1), and what keeps them live. Their clients need the answers of a quorum, so
  * every correct replica must learn each decision, even if the primary leaves it out (Berger, Reiser, Bessani, SRDS'21).
  *
- * reference/manual/reference-replicas.md describes the modes that the cluster's `reads` selects. */
+ * 'turncoat help reads' describes the modes that the cluster's `reads` selects. */
 #include "replica_internal.h"
 
 bool tc_pbft_answer_read(struct pbft *r, const struct request *request)

@@ -1,5 +1,5 @@
 /* Reads windows.csv, and the answers of the user's command. Both are untrusted.
- * reference/manual/catalogue/windows.md lists the columns, and reference/manual/suspects.md the forms of an answer. */
+ * reference/manual/catalogue/windows.md lists the columns, and 'turncoat help scores' the forms of an answer. */
 #include "score.h"
 
 #include "proxy/base/nodeset.h"

@@ -1,5 +1,5 @@
 /* turncoat score: reads labelled windows, has each detector name replicas in them, and compares that with the labels.
- * reference/manual/suspects.md defines the scores. */
+ * 'turncoat help scores' defines the scores. */
 #ifndef TC_SCORE_H
 #define TC_SCORE_H
 

@@ -3,7 +3,7 @@ local strategies, swarm, kinds = schedule.use "strategies", schedule.use "swarm"
 local lists = require "lists"
 local form, write = schedule.use "form", schedule.use "text".write
 
-local RUNS, SLOW_RUNS = 200, 24 -- as reference/manual/hunt.md promises
+local RUNS, SLOW_RUNS = 200, 24 -- as 'turncoat help swarm' promises
 local OF_BRINK = { brink = true, assemble = true } -- the kinds of fault that only the strategy brink draws
 
 -- A cluster with the messages of PBFT, which allows every action.

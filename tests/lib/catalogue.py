@@ -179,7 +179,8 @@ def attacks() -> Blocks:
             yield "Arguments:"
             yield definitions(arguments)
     yield "## Conformance tests"
-    yield "Each of these attacks plays one scenario of a protocol's paper. [Their section](../attacks.md#conformance-tests) says how to use them."
+    yield ("Each of these attacks plays one scenario of a protocol's paper. "
+           "[Their section](../attacks.md#conformance-tests) says how to use them.")
     for name, summary in list_conformance().items():
         said = functools.partial(read_labelled, ask("help", f"lua/conformance/{name}.lua"))
         yield f"### {name}"

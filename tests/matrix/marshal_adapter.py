@@ -1,4 +1,4 @@
-"""The adapter (reference/manual/adapters.md) of the encoding "adapter"."""
+"""The adapter (reference/manual/formats.md) of the encoding "adapter"."""
 from __future__ import annotations
 
 import binascii

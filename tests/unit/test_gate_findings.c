@@ -64,7 +64,7 @@ static void a_trial_that_was_not_made_does_not_count(void **state)
     assert_int_equal(rates.counts[TC_BUILD_OWN].runs, 0);
 }
 
-/* The table of reference/manual/findings.md. */
+/* The numbers of 'turncoat help known'. */
 static void a_rarer_finding_needs_more_passes(void **state)
 {
     static const uint32_t to_fix[] = {0, 50, 18, 10, 10, 10}, to_guard[] = {10, 10, 9, 5, 3, 2};

@@ -1,5 +1,5 @@
 /* Probes: files that `return probe "name" { … }`. The frame in lua/probe_prelude.lua makes an attack of such a table,
- * so a probe is loaded and run like any script. reference/manual/probes.md describes the format. */
+ * so a probe is loaded and run like any script. reference/manual/search.md describes the format. */
 #ifndef TC_API_PROBE_H
 #define TC_API_PROBE_H
 

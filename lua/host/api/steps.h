@@ -1,4 +1,4 @@
-/* The steps of an attack: c:drop, c:given, c:must and their kin. reference/manual/steps.md says what they mean.
+/* The steps of an attack: c:drop, c:given, c:must and their kin. reference/manual/attacks.md says what they mean.
  *
  * steps.c starts `run` at the slot under test, passes each call on, and ends the attack. step_faults.c decides about
  * messages, step_waits.c judges the waits and assertions, and step_report.c turns all steps into the check "steps".

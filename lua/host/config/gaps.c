@@ -117,7 +117,7 @@ static const struct {
                          "replicas that accept a new view without checking its view changes",
                          "carries = { [\"FIELD[]\"] = \"TYPE\" } -- the type of the view changes"},
     [REPORTED] = {"reported", "says", LOCKS | VALUES, "view changes that omit or invent a prepared value",
-                  "carries = { FIELD = certificate(\"prepare\", { … }) } -- the manual's coverage.md has an example"},
+                  "carries = { FIELD = certificate(\"prepare\", { … }) } -- the manual's protocol.md has an example"},
     [REPORTS] = {"reports", "rules", LOCKS, "replicas that do not report what they have prepared", "reports = true"},
     [ADOPTS] = {"adopts", "rules", VALUES, "new leaders that ignore what was prepared", "adopts = true"},
     [CATCH_UP] = {"catch-up", "says", 0, "replicas that believe a false decision when they catch up",
@@ -125,7 +125,7 @@ static const struct {
                   "`certificate`"},
     [CATCH_UP_PROOFS] = {"catch-up", "says", 0, "replicas that believe a false decision when they catch up",
                          "sequence = \"FIELD\", value = \"FIELD\" -- if this message holds a decision; the manual's "
-                         "coverage.md has an example"},
+                         "protocol.md has an example"},
     [LEAVES] = {"leaves", "rules", 0, "replicas that vote in a view that they have left", "leaves = true"},
     [WINDOW] = {"window", "rules", 0, "votes for sequence numbers far ahead", "window = NUMBER"},
     [STATE] = {"state", "decided", STATES, "replicas that reach different states by the same decisions",

@@ -1,5 +1,5 @@
 /* Reads the entries of a cluster that say how its clients read, and what they may expect
- * (reference/manual/coverage.md). */
+ * (reference/manual/protocol.md). */
 #include "reference/replica/replica.h"
 #include "scenario_read.h"
 

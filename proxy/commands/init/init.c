@@ -1,6 +1,6 @@
 /* Opens the sandbox of lua/init, and calls a module.
  *
- * proxy/README.md describes the modules. reference/manual/init.md lists the experiments, and the formats that the
+ * proxy/README.md describes the modules. 'turncoat help learned' lists the experiments, and the formats that the
  * inference recognises. */
 #include "host.h"
 

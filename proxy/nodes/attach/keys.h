@@ -17,7 +17,7 @@ int tc_run_read_keys(const struct tc_scenario *scenario, const struct tc_protoco
                      struct tc_error *err);
 
 /* Loads the keys of a replica, for protocols with foreign ones. A key may be a file, or FILE#FIELD of a configuration
- * file (reference/manual/signatures.md); public_key may also be the key itself. TC_EUSAGE, TC_EKEY, TC_EMEMORY. */
+ * file ('turncoat help key'); public_key may also be the key itself. TC_EUSAGE, TC_EKEY, TC_EMEMORY. */
 int tc_run_foreign_key(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err);
 
 /* Reads the key of a replica's links from `given`, a FILE or FILE#FIELD. TC_ENOT_FOUND: there is no such file; TC_EKEY;

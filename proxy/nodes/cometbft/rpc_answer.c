@@ -1,5 +1,5 @@
 /* Converts the answers of a CometBFT node to observations, and counts what a node does not answer.
- * reference/manual/cometbft.md says how missing and wrong answers are handled. */
+ * 'turncoat help rpc' says how missing and wrong answers are handled. */
 #include "proxy/base/bytes.h"
 #include "proxy/base/notes.h"
 #include "rpc_internal.h"

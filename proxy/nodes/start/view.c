@@ -1,5 +1,5 @@
 /* The files that replicas, clients and `stop` commands see in a laboratory. They write to copies.
- * reference/manual/clusters.md says which copies are shared, and how a copy differs from the original.
+ * 'turncoat help laboratory' says which copies are shared, and how a copy differs from the original.
  *
  * The copies guard against mistakes only. A replica that runs as root could undo the mounts. */
 #include "view.h"

@@ -1,5 +1,5 @@
 /* The events that the command of --on-finding gets: their JSON, their number, and the queue to the agent.
- * reference/manual/watch.md lists their members and limits. */
+ * reference/manual/formats.md lists their members and limits. */
 #include "internal.h"
 #include "reports/json.h"
 #include "reports/record/evidence.h"

@@ -1,4 +1,4 @@
-/* --metrics and --on-finding (reference/manual/watch.md).
+/* --metrics and --on-finding (reference/manual/measure.md).
  *
  * A process of its own, the agent, answers scrapers and runs the command. The run passes readings and events to it
  * through shared memory, without a lock and without a system call. So neither can delay a message, and the run may be

@@ -1,5 +1,5 @@
 /* A *trial* is one run of a finding's own attack. Trials show how often a new finding repeats, whether the base build
- * has it, and whether a known one is fixed. reference/manual/findings.md explains their numbers. All this is pure. */
+ * has it, and whether a known one is fixed. 'turncoat help known' explains their numbers. All this is pure. */
 #ifndef TC_RUNNER_RATES_H
 #define TC_RUNNER_RATES_H
 

@@ -3,7 +3,7 @@
  *
  * Up to v0.40, CometBFT releases locks more freely than the paper (arXiv:1807.04938). v1.0 does not.
  *
- * reference/manual/cometbft.md says what is judged, and when. */
+ * 'turncoat help rule' says what is judged, and when. */
 #include "protocol.h"
 #include "protocol_parts.h"
 #include "reference/tendermint/justify.h"

@@ -1,4 +1,4 @@
-/* Requests to the adapter, and its answers. reference/manual/adapters.md lists them, with deadlines and failures.
+/* Requests to the adapter, and its answers. reference/manual/formats.md lists them.
  *
  * - With link = adapter { }, the receiver gets every message from the adapter's encoder, so that the stream stays
  *   valid after a drop. trace.pcap then holds the JSON, and can be read without the adapter.

@@ -1,5 +1,5 @@
 /* The adapter: a program of the user's that decodes, encodes, signs and verifies with the classes of the replicas. It
- * gets a request and gives an answer, each a JSON object on one line; reference/manual/adapters.md lists them. This
+ * gets a request and gives an answer, each a JSON object on one line; reference/manual/formats.md lists them. This
  * folder makes and reads the lines. The process belongs to proxy/nodes/attach/adapter.h. */
 #ifndef TC_DESCRIBED_ADAPTER_H
 #define TC_DESCRIBED_ADAPTER_H

@@ -1,7 +1,7 @@
 /* Makes a struct tc_protocol from a description, and holds its rules: leaders, quorums, bounds.
  *
  * A protocol file does not state everything that the oracles depend on. They accuse a replica only of what the run
- * shows. reference/manual/coverage.md lists the designs that they allow. */
+ * shows. reference/manual/protocol.md lists the designs that they allow. */
 #include "described.h"
 #include "inner.h"
 #include "justify.h"

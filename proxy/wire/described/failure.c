@@ -1,5 +1,5 @@
 /* Calls the functions of a protocol file, and keeps what went wrong in them and in the adapter.
- * reference/manual/unread.md says which claims stay open after each failure. */
+ * 'turncoat help protocol file' says which claims stay open after each failure. */
 #include "parts.h"
 #include "proxy/base/characters.h"
 

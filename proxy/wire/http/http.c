@@ -1,7 +1,7 @@
 /* Chooses the version of HTTP by the first bytes of a connection. A client of HTTP/2 begins with "PRI "; its server may
  * speak first, and begins with the length of a SETTINGS frame, of which the first byte is 0 (RFC 9113, 3.4).
  *
- * reference/manual/http.md describes compression, faults, streamed bodies and the limits. */
+ * 'turncoat help link' describes compression, faults, streamed bodies and the limits. */
 #include "call.h"
 #include "version.h"
 

@@ -1,6 +1,6 @@
 /* The transport of links that carry HTTP/1.0, HTTP/1.1, HTTP/2, gRPC or WebSocket. It hands out frames of call.h: one
  * for each request and answer, and for each message of a gRPC stream or a WebSocket. No I/O, no clock.
- * reference/manual/http.md says what each verdict does to a call. tests/differential/README.md lists the differences
+ * 'turncoat help link' says what each verdict does to a call. tests/differential/README.md lists the differences
  * from a direct connection.
  *
  * The first bytes of a connection decide its version. The two classes differ only in the version that they assume for a

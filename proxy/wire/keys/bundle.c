@@ -1,5 +1,5 @@
 /* Reads the files that `key` and `public_key` name. The content decides how a file is read, not its name or PEM
- * label. reference/manual/signatures.md lists the formats and limits. */
+ * label. 'turncoat help key' lists the formats and limits. */
 #include "bundle.h"
 #include "fields.h"
 #include "keystore.h"

@@ -1,4 +1,4 @@
-/* The encodings, and the schema of the codec. reference/manual/rust-types.md lists the supported types and
+/* The encodings, and the schema of the codec. 'turncoat help layout' lists the supported types and
  * attributes, and how they appear in Lua. */
 #include "layout_parts.h"
 #include "proxy/base/clean.h"

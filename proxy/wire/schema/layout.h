@@ -23,7 +23,7 @@
  * "Signed<Vote>".
  *
  * Whole files can be given: other items are skipped. What may change the bytes and is not understood is "missing", as
- * a type that is not declared is. reference/manual/rust-types.md lists the known types and attributes. */
+ * a type that is not declared is. 'turncoat help layout' lists the known types and attributes. */
 #ifndef TC_LAYOUT_H
 #define TC_LAYOUT_H
 

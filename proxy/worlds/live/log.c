@@ -1,7 +1,7 @@
 /* Checks that the logs of external nodes can be parsed. Otherwise a halted node or a fork would go unnoticed, so each
  * unusable log is reported before the attack begins.
  *
- * logfile.c and source.c read the logs by the rules in reference/manual/logs.md. */
+ * logfile.c and source.c read the logs by the rules in 'turncoat help log'. */
 #include "log.h"
 
 #include "proxy/base/nodeset.h"

@@ -1,6 +1,6 @@
 /* What the nodes have changed in their files and not yet made durable. The kernel executes each call as always, and a
  * journal keeps what is needed to undo it. A sync takes changes out of the journal, and a loss of power undoes the
- * rest. reference/manual/power-loss.md has the rules.
+ * rest. 'turncoat help c:power_off' has the rules.
  *
  * A file is known by its path in the node's view, because an overlay gives it another device at each start of the node,
  * and may give it another inode when it is first written. Files are read and changed only through that view, which

@@ -2,7 +2,7 @@
  * those that are listed here. A second filter traps every other call, flag and option. The kernel still executes it,
  * but the record counts it as not faithful. tests/unit/test_warp_differences.c compares calls with a direct run.
  *
- * reference/manual/virtual-machine.md has examples, and says how such a run is judged. */
+ * 'turncoat help not faithful' has examples, and says how such a run is judged. */
 #include "internal.h"
 
 #include <errno.h>

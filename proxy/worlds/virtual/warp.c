@@ -10,7 +10,7 @@
  * traces every thread. A second filter passes it the calls that trust.c does not list. Ctrl-C and other signals act
  * in real time.
  *
- * reference/manual/virtual-time.md and virtual-machine.md list the differences from a live run. */
+ * reference/manual/virtual-time.md and 'turncoat help virtual' list the differences from a live run. */
 #define OPENSSL_SUPPRESS_DEPRECATED /* RAND_set_rand_method */
 #include "disk.h"
 #include "injectors/process/rights.h"

@@ -10,7 +10,7 @@ import (
 
 var presets = []string{"pbft", "ibft", "tendermint", "hotstuff", "diem", "simplex"}
 
-// Standard says what your messages mean, so that turncoat guesses nothing. The manual's standard-form.md explains it.
+// Standard says what your messages mean, so that turncoat guesses nothing. The manual's adapters.md explains it.
 // It needs Preset, Describe and Build, and Sign if messages are signed.
 //
 // Keys and signers count from 0. With n replicas, the number n is a stranger with a key that no replica knows. Your

@@ -1,6 +1,6 @@
 /* The code that no run of a hunt reached, for replicas that are built with coverage. The supervisors of the runs sum up
  * the counters (injectors/process/counters.h), and the toolchains' own tools turn the sums into lines of source.
- * reference/manual/code-coverage.md describes the result.
+ * reference/manual/search.md describes the result.
  *
  * One command may have several hunts, so each function takes the hunt's directory. They do nothing for a hunt that was
  * not opened. */

@@ -1,5 +1,5 @@
 /* The map of a replica's reactions: learns it, or checks a build against it.
- * reference/manual/reactions.md explains it, and lua/probes/lib/reactions.lua asks its cells in a run. The member `map`
+ * reference/manual/search.md explains it, and lua/probes/lib/reactions.lua asks its cells in a run. The member `map`
  * of a probe's spec has:
  *
  *   base          optional: the cells to compare with, as tc_map_read gives them

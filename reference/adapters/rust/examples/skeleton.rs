@@ -1,5 +1,5 @@
 //! An adapter for turncoat in the standard form. Fill in its five numbered parts.
-//! The page standard-form.md of turncoat's manual lists the steps that each preset needs.
+//! The page adapters.md of turncoat's manual lists the steps that each preset needs.
 use turncoat_adapter::{Adapter, Envelope, Kind, Preset, Result, Standard, Step, json};
 
 /// Holds what the functions below need, such as the replicas' keys.

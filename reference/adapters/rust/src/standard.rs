@@ -24,7 +24,7 @@ pub enum Preset {
     Simplex,
 }
 
-/// Says what your messages mean, so that turncoat guesses nothing. The manual's standard-form.md explains it, and
+/// Says what your messages mean, so that turncoat guesses nothing. The manual's adapters.md explains it, and
 /// `turncoat new adapter NAME.rs` writes an example. Write `describe`, `build`, and `sign` if messages are signed.
 ///
 /// Keys and signers count from 0. With n replicas, the number n is a stranger with a key that no replica knows. Your

@@ -1,4 +1,4 @@
-//! Converts a step to and from the JSON of the manual's standard-form.md.
+//! Converts a step to and from the JSON of the manual's formats.md.
 use crate::{Kind, Result, STRANGER, Step, Vote};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
