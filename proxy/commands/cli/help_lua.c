@@ -228,9 +228,8 @@ static struct parameters read_parameters(const char *signature)
 
 static void print_text(const char *lead, const struct tc_api_row *row)
 {
-    const int first_paragraph = (int)strcspn(row->text, "\n");
-    printf("%s`%s`%s%s. %.*s\n", lead, row->signature, *row->gives ? " → " : "", row->gives, first_paragraph,
-           row->text);
+    printf("%s`%s`%s%s. %.*s\n", lead, row->signature, *row->gives ? " → " : "", row->gives,
+           (int)strcspn(row->text, "\n"), row->text); /* the first paragraph */
 }
 
 /* "function turncoat.Context:leader(view) end" with its annotations; `owner` is "" for a global. */
