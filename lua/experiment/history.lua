@@ -3,7 +3,7 @@ local messages = require "experiment.messages"
 
 ---@class experiment.History
 ---@field proposal? turncoat.Message the newest one
----@field waking? number seconds by which a restarted replica has once been later than the lies for it
+---@field waking? number seconds by which lies for a restarted replica wait, since one has slept through them
 ---@field private is_type_signed table<string, boolean>
 ---@field private has_signed_votes boolean
 ---@field private latest table<string, turncoat.Message> by sender and type, since the present slot began

@@ -224,7 +224,7 @@ function Stage:note_waking(m)
   if not sleeper or m.from ~= sleeper.node or not messages.IS_STATEMENT[m.kind] then return end
   self.sleeper = nil
   self.is_too_early = c.now - sleeper.told_at > c.view_timeout + c.pace
-  if self.is_too_early then self.history.waking = c.now - sleeper.told_at end
+  if self.is_too_early then self.history.waking = c.now - sleeper.told_at + c.view_timeout / 2 end -- starts vary
 end
 
 ---The messages that the lies are made of: the genuine one, or its copies for the neighbouring slots.
@@ -452,7 +452,7 @@ end
 ---@private
 ---@return boolean has_decided
 function Stage:decide_without_traitor()
-  if self.needs_traitor then return true end
+  if self.needs_traitor or self.is_too_early then return true end -- an early experiment is made again
   self:silence_traitor(0)
   local has_decided = self:await_decision(self:find_settled())
   self.silent_from = nil
