@@ -2,6 +2,7 @@
 #include "run_parts.h"
 
 #include "found_run.h"
+#include "proxy/base/words.h"
 #include "reports/advice.h"
 #include "reports/steps.h"
 #include "reports/story/disk.h"
@@ -215,7 +216,7 @@ static void explain_finding(struct tc_summary *summary, const json_t *result, co
     if (is_first && tc_steps_read_finding(first))
         add_decisive_step(summary, result);
     add_incidents(summary, result);
-    if (is_first && lack && tc_story_is_halt(result))
+    if (is_first && lack && tc_story_is_halt(result) && !tc_has_prefix(lack, "not known"))
         add_sentence(&summary->happened, "replica %d lacks %s", (int)tc_json_integer(waiting, "replica"), lack);
     if (!is_first || !tc_json_true(first, "unprovoked"))
         add_traitors(summary, result, finding);

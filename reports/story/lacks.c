@@ -396,7 +396,7 @@ void tc_lacks_decision(const struct tc_waiter *o)
         need.list = need.has_sequence ? find_tallies(o->r, sequence, &empty) : need.list;
         if (need.has_sequence && sequence >= o->r->unkept_min && sequence < o->r->unkept_end) {
             tc_text_add(o->t, "not known: the messages for %s", tc_say_sequence(o->s->protocol, sequence).text);
-            tc_text_add(o->t, " came while it was more than %u behind, and were not counted", TC_STANDING_AHEAD);
+            tc_text_add(o->t, " may have come while it was over %u behind, and are not kept", TC_STANDING_AHEAD);
             return;
         }
         need.view = need.has_sequence || i == 0 ? choose_view(o, need) : need.view + 1;
