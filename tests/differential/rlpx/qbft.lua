@@ -1,5 +1,5 @@
 -- QBFT over RLPx, written from the sources of Besu (commit 3fd224e2e4, consensus/qbft-core) and GoQuorum (commit 0d4a719f6,
--- consensus/istanbul/qbft). Neither program was run with it. reference/manual/links.md says how to use a copy.
+-- consensus/istanbul/qbft). Neither program was run with it. reference/manual/systems.md says how to use a copy.
 local program = "besu" -- or "goquorum"
 local has_access_lists = program == "besu" -- Set this to false if the round changes of an older Besu do not decode.
 
