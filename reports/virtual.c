@@ -5,12 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-
-#define YEAR_MIN  2001
-#define YEAR_MAX  2199
-#define DAY_FORM  "%Y-%m-%d"
-#define TIME_FORM DAY_FORM "T%H:%M:%SZ"
 
 #define MARK_DIGITS 8
 #define SPINS_LEAST 20 /* preemptions */
@@ -182,29 +176,4 @@ void tc_virtual_describe_spinning(const struct tc_virtual *r, struct tc_buf *out
         "time and may not repeat. If it polls, let it sleep or wait for its descriptors; if it makes keys, make "
         "them before the run; or use --world live",
         tc_virtual_find_spinning(r)->program);
-}
-
-const char *tc_virtual_format_date(int64_t date_s, char text[static TC_VIRTUAL_DATE_SIZE])
-{
-    struct tm t = {0};
-    gmtime_r(&(time_t){date_s}, &t);
-    if (strftime(text, TC_VIRTUAL_DATE_SIZE, t.tm_hour || t.tm_min || t.tm_sec ? TIME_FORM : DAY_FORM, &t) == 0)
-        text[0] = '\0';
-    return text;
-}
-
-int tc_virtual_parse_date(const char *text, int64_t *date_s, struct tc_error *err)
-{
-    const char *form = strchr(text, 'T') ? TIME_FORM : DAY_FORM;
-    char again[TC_VIRTUAL_DATE_SIZE];
-    struct tm t = {0};
-    const bool fits = strptime(text, form, &t) && t.tm_year + 1900 >= YEAR_MIN && t.tm_year + 1900 <= YEAR_MAX;
-    const time_t read_s = timegm(&t); /* it moves a day that does not exist, so that the text comes back changed */
-    if (!fits || strftime(again, sizeof again, form, &t) == 0 || strcmp(again, text) != 0)
-        return tc_error_set(
-            err, TC_EUSAGE,
-            "--date expects a date such as 2026-12-27 or 2026-12-27T10:00:00Z, from %d to %d, found '%s'", YEAR_MIN,
-            YEAR_MAX, text);
-    *date_s = read_s;
-    return 0;
 }

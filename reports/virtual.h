@@ -27,10 +27,4 @@ const struct tc_virtual_event *tc_virtual_find_spinning(const struct tc_virtual 
 /* Adds sentences on that event, which must exist, and on what the user can do. */
 void tc_virtual_describe_spinning(const struct tc_virtual *record, struct tc_buf *out);
 
-/* Reads "2026-12-27" or "2026-12-27T10:00:00Z", of the years 2001 to 2199. TC_EUSAGE. */
-int tc_virtual_parse_date(const char *text, int64_t *date_s, struct tc_error *err);
-
-/* Writes the shortest text that tc_virtual_parse_date reads as this date; returns `text`. */
-const char *tc_virtual_format_date(int64_t date_s, char text[static TC_VIRTUAL_DATE_SIZE]);
-
 #endif

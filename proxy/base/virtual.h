@@ -81,4 +81,10 @@ const char *tc_virtual_event_text(enum tc_virtual_event_kind kind);
  * that was just made is valid. */
 int64_t tc_virtual_default_date(int64_t now_s);
 
+/* Reads "2026-12-27" or "2026-12-27T10:00:00Z", of the years 2001 to 2199. TC_EUSAGE. */
+int tc_virtual_parse_date(const char *text, int64_t *date_s, struct tc_error *err);
+
+/* Writes the shortest text that tc_virtual_parse_date reads as this date; returns `text`. */
+const char *tc_virtual_format_date(int64_t date_s, char text[static TC_VIRTUAL_DATE_SIZE]);
+
 #endif

@@ -4,7 +4,6 @@
 
 #include "lua/host/api/script.h"
 #include "reports/out.h"
-#include "reports/virtual.h"
 
 #include <limits.h>
 #include <stdio.h>

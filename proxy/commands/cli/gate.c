@@ -6,7 +6,6 @@
 #include "proxy/base/words.h"
 #include "reference/replica/bugs.h"
 #include "reports/failure.h"
-#include "reports/virtual.h"
 
 #include <inttypes.h>
 #include <stdio.h>

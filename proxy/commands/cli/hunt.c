@@ -14,7 +14,6 @@
 #include "reference/replica/replica.h"
 #include "reports/out.h"
 #include "reports/replica_names.h"
-#include "reports/virtual.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -13,7 +13,6 @@
 #include "proxy/runner/sources/probe/map.h"
 #include "proxy/runner/sources/probe/map_file.h"
 #include "proxy/runner/work/plain.h"
-#include "reports/virtual.h"
 
 #include <stdio.h>
 #include <string.h>

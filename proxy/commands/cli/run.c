@@ -16,7 +16,6 @@
 #include "proxy/run/repeat.h"
 #include "reports/ci/ci.h"
 #include "reports/result_read.h"
-#include "reports/virtual.h"
 
 #include <inttypes.h>
 #include <limits.h>

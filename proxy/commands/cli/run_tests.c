@@ -18,7 +18,6 @@
 #include "reports/page/summary.h"
 #include "reports/result_read.h"
 #include "reports/screen.h"
-#include "reports/virtual.h"
 
 #include <inttypes.h>
 #include <limits.h>

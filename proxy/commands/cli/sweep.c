@@ -7,7 +7,6 @@
 #include "proxy/run/run.h"
 #include "proxy/runner/sources/sweep/sweep.h"
 #include "proxy/runner/sources/sweep/verdict.h"
-#include "reports/virtual.h"
 
 #include <assert.h>
 #include <inttypes.h>
