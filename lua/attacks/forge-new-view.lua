@@ -56,5 +56,6 @@ return attack "forge-new-view" {
     c:forge({ "new_view", by = traitor }, function(m) return forget_values(c, m, proposal, a.most) end)
     c:given { "new_view", by = traitor }
     resume(c)
+    c:resume(leader) -- the script must end with an action, or the forgery would end with its first copy
   end,
 }

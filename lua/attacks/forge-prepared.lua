@@ -93,5 +93,6 @@ return attack "forge-prepared" {
     end)
     c:given { "new_view", view = 1, by = traitor }
     resume(c)
+    c:resume(leader) -- the script must end with an action, or the forgery would end with its first copy
   end,
 }
