@@ -131,6 +131,9 @@ static void a_list_of_peers_may_have_several_lines(void **state)
     const struct tc_slice escaped = tc_slice_of("[p2p]\nseeds = \"c\\u0040h:3\"\n");
     assert_int_equal(tc_cometbft_config_parse(escaped, NULL, &settings, &places, NULL), 0);
     assert_true(tc_slice_is(places.seeds, "c@h:3"));
+    const struct tc_slice joined = tc_slice_of("[p2p]\nseeds = \"\"\"\\\t \r\n  c@h:3\"\"\"\n");
+    assert_int_equal(tc_cometbft_config_parse(joined, NULL, &settings, &places, NULL), 0);
+    assert_true(tc_slice_is(places.seeds, "c@h:3"));
     assert_int_equal(parse("[p2p]\nseeds = [\"c@h:3\"]\n", &settings, NULL), TC_EUSAGE);
 }
 

@@ -80,6 +80,19 @@ static uint8_t *put_character(struct reader *r, bool has_escapes, uint8_t *out)
     return out;
 }
 
+/* TOML allows blanks between such a backslash and the end of its line. */
+static bool take_line_join(struct reader *r)
+{
+    const uint8_t *before = r->at;
+    if (take(r, "\\"))
+        skip_any(r, " \t");
+    if (r->at > before && is_at(r, "\r\n"))
+        skip_any(r, " \t\r\n");
+    else
+        r->at = before;
+    return r->at > before;
+}
+
 /* False, here and below: the grammar does not fit. */
 static bool take_quoted(struct reader *r, struct tc_slice *text)
 {
@@ -94,7 +107,8 @@ static bool take_quoted(struct reader *r, struct tc_slice *text)
     while (!take(r, quotes)) {
         if (r->at == r->end)
             return false;
-        out = put_character(r, *quotes == '"', out);
+        if (*quotes != '"' || !take_line_join(r))
+            out = put_character(r, *quotes == '"', out);
     }
     *text = (struct tc_slice){r->w->scratch, (size_t)(out - r->w->scratch)};
     return true;
