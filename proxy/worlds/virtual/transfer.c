@@ -233,8 +233,7 @@ static enum tc_warp_next wait_for_disk(struct tc_warp_thread *t)
         tc_warp_count_effect(node, TC_MACHINE_DISK);
     if (node->machine.sync_ns == 0 && (node->machine.sync_fails || tc_warp_is_host(t)))
         return GO_ON;
-    return tc_warp_park(t, ON_DISK,
-                        tc_warp.now_ns + (node->machine.sync_ns ? (int64_t)node->machine.sync_ns : SYNC_NS));
+    return tc_warp_park(t, ON_DISK, tc_warp.now_ns + MAX((int64_t)node->machine.sync_ns, SYNC_NS));
 }
 
 /* O_SYNC includes O_DSYNC. The flags of a write to a file are those of pwritev2. */
