@@ -126,7 +126,7 @@ json_t *tc_map_judge_harm(const struct tc_job *job, struct tc_error *err)
     TC_JSON_EACH (finding, json_object_get(outcome, "harm")) {
         json_auto_t *alone = json_pack("[O]", json_object_get(finding, "point"));
         const bool is_long = !tc_json_true(finding, "minimal") && *tc_json_string(finding, "point");
-        if (is_long && !tc_item_is_known(finding) && !tc_job_is_stopped())
+        if (is_long && !tc_item_is_known(finding) && !tc_job_is_stopped() && !tc_json_has(outcome, "ended"))
             walk(job, alone, &(int64_t){0}, outcome);
     }
     tc_json_set(outcome, "tried", json_integer(tried < all ? tried : all));
