@@ -193,8 +193,8 @@ const struct tc_unjudged *tc_judge_replaced(const struct tc_judge *judge, const 
 /* The reason why the oracle is not judged in this world, or NULL. */
 const struct tc_unjudged *tc_judge_unjudged(const struct tc_judge *judge, const struct subscriber *subscriber);
 
-/* Frees the copies that a kept finding owns. */
 struct subscriber *tc_judge_find_subscriber(const struct tc_judge *judge, const char *name); /* NULL: there is none */
+/* Frees the copies that a kept finding owns. */
 void tc_judge_finding_free(struct tc_finding *finding);
 
 #endif

@@ -86,7 +86,6 @@ static int context_cut_side(lua_State *L)
     return add_side_action(L, TC_CUT_SIDE);
 }
 
-/* c:move(replica) */
 /* c:has_recovered(replica) */
 static int context_has_recovered(lua_State *L)
 {

@@ -62,7 +62,7 @@ static int pass_goaway(struct tc_transport *t, unsigned side, struct tc_bytes *f
         if (!t->has_goaway)
             t->goaway_id = (uint32_t)nghttp2_session_get_last_proc_stream_id(t->sessions[0]);
         t->has_goaway = true;
-        tc_store_be(last, 4, (uint32_t)t->goaway_id);
+        tc_store_be(last, 4, t->goaway_id);
     }
     return tc_bytes_append(&t->controls[!side], tc_bytes_slice(frame));
 }
