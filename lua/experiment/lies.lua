@@ -284,7 +284,8 @@ end
 ---@return turncoat.Message[]
 local function make_replays(stage, m)
   local lies = {}
-  for _, old in pairs { stage.history:recall(m.type, m.from), m } do
+  local is_last_input = stage.cell.moment.name == "brink" and stage:find_rule(m) -- its copy would end the brink
+  for _, old in pairs { stage.history:recall(m.type, m.from), not is_last_input and m or nil } do
     if m.from == stage.traitor or stage.history:is_signed(old) and old:verify() then lies[#lies + 1] = old:copy() end
   end
   return lies

@@ -139,7 +139,6 @@ function Stage:after(seconds, act)
   end)
 end
 
----@private
 ---@param m turncoat.Message
 ---@return experiment.Rule?
 function Stage:find_rule(m)
