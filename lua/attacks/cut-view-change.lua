@@ -11,6 +11,7 @@ return attack "cut-view-change" {
   verdict  = "holds  bounded recovery  the view changes were said again when the link was back",
 
   run = function(c, a)
+    if not pcall(c.matcher, c, { "view_change" }) then return premise_open(c, "the protocol has no view changes") end
     local leader, successor = c:leader(0), c:leader(1)
     local backups = c:others(leader, successor)
     local backup = backups[#backups]

@@ -18,6 +18,9 @@ return attack "hidden-commit" {
 
   run = function(c, a)
     local votes = a.phase == "" and "vote" or a.phase
+    if not pcall(c.matcher, c, { votes }) then
+      return premise_open(c, "the protocol has no %s votes. Choose another voting phase with --arg phase=…", votes)
+    end
     for time = 1, a.times do
       if time > 1 then c:await(SETTLE) end
       local view = c:given({ votes, sequence = "any" }).view
