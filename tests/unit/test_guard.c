@@ -171,8 +171,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_crash_is_a_finding_that_repeats),
-        cmocka_unit_test(a_loop_is_a_finding_and_a_wait_is_none),
+        /* After the first loop, a step gets too little time to overflow its stack under a sanitizer. */
         cmocka_unit_test(a_held_guard_serves_many_runs_and_then_restores_the_handlers),
+        cmocka_unit_test(a_loop_is_a_finding_and_a_wait_is_none),
         cmocka_unit_test(the_heap_counts_what_is_not_freed),
     };
     return cmocka_run_group_tests(tests, add_protocol, NULL);
