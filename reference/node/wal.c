@@ -190,9 +190,11 @@ static int read_file(struct tc_wal *wal, uint64_t number, tc_wal_record_fn *each
 /* Creates the directory and its missing parents. False: errno has the reason. */
 static bool make_directory(const char *dir)
 {
-    if (mkdir(dir, 0700) == 0 || errno == EEXIST)
-        return true;
-    return errno == ENOENT && tc_files_make_path(dir, NULL) == 0 && chmod(dir, 0700) == 0;
+    const mode_t mask = umask(077);
+    const bool is_made =
+        mkdir(dir, 0700) == 0 || errno == EEXIST || (errno == ENOENT && tc_files_make_path(dir, NULL) == 0);
+    umask(mask);
+    return is_made;
 }
 
 static int open_directory(struct tc_wal *wal, const char *dir, struct tc_error *err)
