@@ -1,3 +1,5 @@
+local STAGGERED_SLOTS = 4 -- in one of so many slots, one replica is ahead of the others
+
 return attack "relabel" {
   summary  = "Votes are sent again as votes of another voting phase, with the original signature. Replicas must reject "
     .. "these copies.",
@@ -26,6 +28,11 @@ return attack "relabel" {
       if not c.state.why then c:note(why) end
       c.state.why = why
       return
+    end
+    -- A copy equals the genuine vote once its signer has cast that, so it shows the bug only at a replica that is ahead.
+    local slot = m:has("sequence") and m.sequence or m:has("view") and m.view or 1
+    if not c.traitors[1] and slot % STAGGERED_SLOTS == 0 and m.to ~= slot // STAGGERED_SLOTS % c.n then
+      return delay(2 * c.latency + c.view_timeout / 50, "another replica gets its copies first")
     end
     return replace(m, other, "also as a " .. a.to)
   end,
