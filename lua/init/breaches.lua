@@ -24,7 +24,7 @@ local ADVICE = { -- by the entry that is most likely wrong
 }
 
 local function describe_finding(finding)
-  local where = finding.run.name == "watch" and "In a run without faults" or "In the experiment `%s`"
+  local where = finding.run.name == "watch" and "In a run without faults" or "In the run `%s`"
   return ("%s, %s"):format(where:format(finding.run.name), finding.text:match("^[^;]*"))
 end
 
@@ -104,10 +104,10 @@ local function ask_about_crash(model, findings)
   if not finding and not exit then return end
   conflicts.add(model, {
     summary = "a replica crashed, although no message was forged",
-    evidence = exit and ("In the experiment `deaf`, replica %d ended by itself"):format(exit.node)
+    evidence = exit and ("In the run `deaf`, replica %d ended by itself"):format(exit.node)
       or describe_finding(finding),
     question = "Why did the replica end?",
-    answer = "Run init with --verbose, and read its log in the folder of that experiment",
+    answer = "Run init with --verbose, and read its log in the folder of that run",
   })
 end
 
@@ -128,7 +128,7 @@ local function ask_about_halt(setup, model)
   if model.n < 4 or type(timer) == "number" and timer > TIMER_MAX then return end
   conflicts.add(model, {
     summary = "the replicas did not replace a silent leader",
-    evidence = "In the experiment `silent`, no other replica proposed",
+    evidence = "In the run `silent`, no other replica proposed",
     question = "Is this a bug of your program, or does its view change take longer?",
     answer = "If it is a bug, the gate will report it. Otherwise state `view_timeout` in the cluster file"
       .. (

@@ -312,7 +312,7 @@ local function describe_protocol(c)
 end
 
 return attack "experiment" {
-  summary = "One experiment of 'turncoat init'.",
+  summary = "One run of 'turncoat init'.",
   kinds = "all",
   always = true,
   args = {

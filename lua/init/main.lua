@@ -126,7 +126,7 @@ local function report(options, setup, written, is_done)
     host.print(("Not settled: %s. %s."):format(doubts[1].summary, host.named(doubts[1].evidence)))
   elseif is_cut or not setup.model.is_judged then
     local budget = math.max(120, 4 * options.budget)
-    host.print(("The experiments did not end in time. To learn the rest, run %s --budget %.0fs."):format(again, budget))
+    host.print(("The runs did not end in time. To learn the rest, run %s --budget %.0fs."):format(again, budget))
   else
     host.print("Not settled: the run for the table `protection`, as shown above.")
   end
@@ -157,7 +157,7 @@ return function(options)
   if setup.facts.note then writer.print_line("note", setup.facts.note) end
   local first = learn.begin(survey.load(setup))
   if not first.project.cluster.has_commands then
-    host.refuse(setup.origin .. ": expected `start` for each replica, since each experiment needs a fresh cluster")
+    host.refuse(setup.origin .. ": expected `start` for each replica, since each run needs a fresh cluster")
   end
   local least = output.read_level(setup.facts) -- an unfinished init replaces only files that know less
   least = least > 0 and least + 1 or 0
@@ -182,6 +182,6 @@ return function(options)
   if is_done and exit then return exit end
   local written = output.write(setup, setup.model, options.suite, is_done and 0 or least)
   if written then return report(options, setup, written, is_done) end
-  host.print("The experiments did not end in time, so the files stay as they were. Give a larger --budget.")
+  host.print("The runs did not end in time, so the files stay as they were. Give a larger --budget.")
   return host.verdict(0, 1, 0)
 end

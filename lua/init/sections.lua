@@ -43,7 +43,7 @@ local function describe_stated(model, key, label)
     basis = model.tested[key] and "tested" or "stated",
     label = label,
     summary = "your entry at " .. facts.locate(model.project.facts, { key }),
-    evidence = model.tested[key] or "no experiment has confirmed it",
+    evidence = model.tested[key] or "no run has confirmed it",
     entries = { key .. " = nil" },
   }
 end
@@ -504,7 +504,7 @@ local function describe_rules(model)
   if not model.fits then
     return describe_unknown(
       "the rules",
-      "They depend on how views change, which no experiment has shown. With rules, probes can find missing checks",
+      "They depend on how views change, which no run has shown. With rules, probes can find missing checks",
       "rules = pbft {}"
     )
   end

@@ -33,7 +33,7 @@ end
 
 local function note_errors(model, made)
   local failed = lists.find(made, "error")
-  if failed then add_doubt(model, ("the outcome of the experiment `%s`"):format(failed.name), failed.error) end
+  if failed then add_doubt(model, ("the outcome of the run `%s`"):format(failed.name), failed.error) end
 end
 
 local function read_storage(setup, model, restart)
@@ -101,7 +101,7 @@ function trials.disturb(setup, outline)
   local model = learn.outline(outline.project, lists.join { { calm }, made }, outline.picks)
   if not model.proposal then model = outline end
   if setup.is_costly then
-    add_doubt(model, "restarts and catching up", "The runs are too slow for all experiments. Give a larger --budget")
+    add_doubt(model, "restarts and catching up", "Not all runs fit into the budget. Give a larger --budget")
   else
     local deaf = made[3].report
     model.has_left_prepared = lists.find(made, function(run) return run.report.has_left_prepared end) ~= nil
@@ -126,7 +126,7 @@ local function test_signing(setup, model)
   if report.accepts_wrong then
     conflicts.add(model, {
       summary = "a vote with a wrong signature was accepted",
-      evidence = "In the experiment `resign`, the leader went on, though it needed that vote for a quorum",
+      evidence = "In the run `resign`, the leader went on, though it needed that vote for a quorum",
       answer = "If it is a bug, fix your program. If your protocol does not rely on these signatures, write sign = nil",
       is_violation = true,
     })

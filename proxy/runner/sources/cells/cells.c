@@ -258,7 +258,7 @@ static void note_coverage(const struct walk *walk, json_t *result)
     json_object_set(result, "experiments", coverage);
     tc_outcome_note(result,
                     "The walk made %" PRId64 " of %" PRId64 " possible experiments. They cover %zu of %zu pairs of "
-                    "states, steps, disturbances and moments.",
+                    "scenes, protocol steps, disturbances and moments.",
                     tried, possible, covered, json_object_size(pairs));
 }
 

@@ -45,7 +45,7 @@ static enum tc_found_state explain_absence(const struct tc_gate *gate, const str
     const enum tc_found_state unsettled = rates->is_single ? TC_FOUND_INCONCLUSIVE : earlier;
     struct tc_error err = {0};
     if (!gap && tc_rates_needs_trial(rates, TC_BUILD_OWN))
-        gap = stop ? stop : "no shard has made all its trials";
+        gap = stop ? stop : "no shard has made all its runs";
     if (!tc_json_true(file, "can_try")) {
         tc_buf_format(why, "not tried, because this gate has no %s runs",
                       tc_world_label(tc_json_string(file, "world")));
