@@ -2,17 +2,21 @@
 #include "command.h"
 
 #include "injectors/adversary/adversary.h"
+#include "lua/host/config/gaps.h"
 #include "lua/host/config/protocol_file.h"
-#include "lua/host/config/scenario.h"
 #include "oracles/facts/oracle.h"
+#include "proxy/nodes/start/open.h"
 #include "proxy/protocol/protocol.h"
 #include "proxy/runner/sources/draws/draws.h"
 #include "reference/replica/bugs.h"
+#include "reports/json.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
-#define NAME_COLUMN 38 /* columns: the length of the longest name in the library */
+#define NAME_COLUMN     38                     /* columns: the length of the longest name in the library */
+#define PROJECT_CLUSTER "turncoat/cluster.lua" /* as init writes it */
 
 enum form { COUNT_ONLY, NAMES_ONLY, FULL };
 
@@ -20,8 +24,11 @@ struct listing {
     const char *lua_dir;
     const char *tag;                    /* NULL: any */
     const struct tc_protocol *protocol; /* NULL: any */
+    bool lacks_key;                     /* the cluster file names no key of a replica */
     enum form form;
-    size_t count; /* of the entries of the present kind so far */
+    const char *kind;     /* the present one */
+    size_t count;         /* of the entries of the present kind so far */
+    struct tc_buf *unfit; /* gets a line for each script that does not fit; NULL: these are left out */
 };
 
 static void add_entry(void *self, const char *name, const char *summary)
@@ -34,16 +41,27 @@ static void add_entry(void *self, const char *name, const char *summary)
         printf("  %-*s  %s\n", NAME_COLUMN, name, summary);
 }
 
+/* What the script needs, and the protocol or the cluster lacks; NULL: it fits. */
+static const char *find_need(const struct listing *list, const struct tc_script_info *info)
+{
+    if (*info->protocol) /* a scenario has the protocol of its cluster */
+        return strcmp(info->protocol, list->protocol->name) == 0 ? NULL : info->protocol;
+    const char *need = tc_protocol_lacks(list->protocol, info);
+    if (!need && list->lacks_key && tc_script_needs(info, TC_NEEDS_KEYS))
+        return "`key` in the cluster file";
+    return need;
+}
+
 static void add_script(void *self, const struct tc_script_info *info)
 {
     struct listing *list = self;
-    bool matches = !list->tag || tc_script_has_tag(info, list->tag);
-    if (list->protocol && *info->protocol) /* a scenario has the protocol of its cluster */
-        matches = matches && strcmp(info->protocol, list->protocol->name) == 0;
-    else if (list->protocol)
-        matches = matches && !tc_protocol_lacks(list->protocol, info);
-    if (matches)
+    if (list->tag && !tc_script_has_tag(info, list->tag))
+        return;
+    const char *need = list->protocol ? find_need(list, info) : NULL;
+    if (!need)
         add_entry(list, info->name, info->summary);
+    else if (list->unfit)
+        tc_buf_format(list->unfit, "  %-*s  needs %s\n", NAME_COLUMN, info->name, need);
 }
 
 static int list_scripts(struct listing *list, const char *kind, struct tc_error *err)
@@ -59,21 +77,37 @@ static int list_scripts(struct listing *list, const char *kind, struct tc_error 
     return 0;
 }
 
+/* Lists the attacks that fit the cluster. The full form then lists the others, with what each needs. */
+static int list_for_cluster(struct listing list, const char *path, struct tc_error *err)
+{
+    static struct tc_cluster_spec spec;
+    TC_AUTO(tc_buf) unfit = {0};
+    if (tc_cluster_open(list.lua_dir, path, true, &spec, err) < 0 ||
+        tc_protocol_named(list.lua_dir, spec.protocol, &list.protocol, err) < 0)
+        return tc_error_wrap(err, "cannot tell which attacks fit %s", path);
+    json_auto_t *gaps = tc_gaps_list(list.protocol, &spec);
+    list.lacks_key = tc_json_find(gaps, "name", TC_GAP_KEY);
+    if (list.form == FULL) {
+        list.unfit = &unfit;
+        printf("attacks that fit %s (protocol %s)\n", path, list.protocol->name);
+    }
+    const int result = list_scripts(&list, "attacks", err);
+    if (unfit.len > 0)
+        printf("\nattacks that do not fit\n%s", tc_buf_get(&unfit));
+    return result;
+}
+
+/* The files of a folder that are no scripts. */
+static void list_files(struct listing *list)
+{
+    tc_protocol_each(list->lua_dir, list->kind, add_entry, list);
+}
+
 static void list_protocols(struct listing *list)
 {
     for (size_t i = 0; tc_protocols[i]; i++)
         add_entry(list, tc_protocols[i]->name, tc_protocols[i]->summary);
-    tc_protocol_each(list->lua_dir, "protocols", add_entry, list);
-}
-
-static void list_models(struct listing *list)
-{
-    tc_protocol_each(list->lua_dir, "models", add_entry, list);
-}
-
-static void list_families(struct listing *list)
-{
-    tc_protocol_each(list->lua_dir, "families", add_entry, list);
+    list_files(list);
 }
 
 static void list_oracles(struct listing *list)
@@ -109,8 +143,8 @@ static const struct {
     {"suites", NULL, "lists of scenarios for 'turncoat gate'"},
     {"probes", NULL, "sets of invalid messages that a replica must refuse"},
     {"protocols", list_protocols, "protocols whose messages turncoat can already read"},
-    {"models", list_models, "protocols written in Lua, which run in the simulation"},
-    {"families", list_families, "further oracles for one class of protocols, such as dag"},
+    {"models", list_files, "protocols written in Lua, which run in the simulation"},
+    {"families", list_files, "further oracles for one class of protocols, such as dag"},
     {"oracles", list_oracles, "checkers of one property each, such as agreement"},
     {"bugs", list_bugs, "bugs that --bug switches on in turncoat's own replicas"},
     {"strategies", list_strategies, "ways in which a hunt chooses its faults"},
@@ -120,6 +154,7 @@ static const struct {
 
 static int list_kind(struct listing *list, size_t at, struct tc_error *err)
 {
+    list->kind = kinds[at].name;
     list->count = 0;
     if (!kinds[at].list)
         return list_scripts(list, kinds[at].name, err);
@@ -141,7 +176,7 @@ static int print_overview(const char *lua_dir, struct tc_error *err)
     for (size_t i = 0; i < KIND_COUNT; i++)
         printf("%5zu %-11s %s\n", counts[i], kinds[i].name, kinds[i].meaning);
     printf("\nturncoat list attacks                       lists one kind in full\n"
-           "turncoat list attacks --protocol mine.lua   lists the attacks that fit\n"
+           "turncoat list attacks --cluster mine.lua    shows first the attacks that fit\n"
            "turncoat help silent-leader                 explains one entry\n");
     return 0;
 }
@@ -158,6 +193,13 @@ int tc_command_list(const struct tc_arguments *a, struct tc_error *err)
         result = tc_protocol_named(list.lua_dir, a->values[TC_OPTION_PROTOCOL], &list.protocol, err);
     if (result < 0)
         return result;
+    const char *cluster = a->values[TC_OPTION_CLUSTER];
+    const bool can_use_cluster = kind && strcmp(kind, "attacks") == 0 && !list.protocol;
+    if (cluster && !can_use_cluster)
+        return tc_error_set(err, TC_EUSAGE,
+                            "--cluster works only with 'turncoat list attacks', and not with --protocol");
+    if (cluster || (can_use_cluster && list.form == FULL && access(PROJECT_CLUSTER, F_OK) == 0))
+        return list_for_cluster(list, cluster ? cluster : PROJECT_CLUSTER, err);
     if (!kind && !list.tag && !list.protocol && list.form == FULL)
         return print_overview(list.lua_dir, err);
     for (size_t i = 0; i < KIND_COUNT && result == 0; i++) {
