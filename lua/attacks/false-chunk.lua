@@ -1,20 +1,15 @@
 local LIES = {
   -- The first account of the chunk has another balance.
   alter = function(m)
-    if m.type == "chunk" then return m:with { cells = string.char(m.fields.cells:byte(1) ~ 1) .. m.fields.cells:sub(2) } end
+    return m:with { cells = string.char(m.fields.cells:byte(1) ~ 1) .. m.fields.cells:sub(2) }:sign(m.from)
   end,
   -- The chunks change places.
-  swap = function(m)
-    if m.type == "chunk" then return m:with { index = (m.fields.index + 1) % 4 + 1 } end
-  end,
-  omit = function(m)
-    if m.type == "chunk" and m.fields.index == 1 then return false end
-  end,
+  swap = function(m) return m:with { index = (m.fields.index + 1) % 4 + 1 }:sign(m.from) end,
+  omit = function(m) return m.fields.index == 1 and drop("omit") or m end,
   skip = function(m)
-    if m.type ~= "epochs" or #m.fields.proofs < 2 then return end
     local copy = m:copy()
-    copy.fields.proofs:remove(1)
-    return copy
+    if #copy.fields.proofs > 1 then copy.fields.proofs:remove(1) end
+    return copy:sign(m.from)
   end,
 }
 
@@ -36,25 +31,23 @@ return attack "false-chunk" {
   expect    = { safety = true, liveness = true },
   verdict   = "holds  state-digest  the replica takes only chunks that are under the certified root",
 
-  on_start = function(c, a)
-    if not LIES[a.how] then error(("how: expected alter, swap, omit or skip, found '%s'"):format(a.how), 0) end
-    c.state.victim = (c.traitors[1] + 1) % c.n
-    premise_open(c, "replica %d fetched no state. Raise --arg cut, so that it falls further behind", c.state.victim)
-    c:partition { { c.state.victim } }
-    c:after(a.cut * c.view_timeout, function() c:heal() end)
-  end,
-
-  on_message = function(c, m, a)
-    local s = c.state
-    if m.to ~= s.victim or m.type == "blocks" then return end
-    if not c:is_traitor(m.from) then
-      return s.has_lied and delay(c.view_timeout / 8, "the traitor answers first") or drop("the traitor has not lied yet")
+  run = function(c, a)
+    local lie = LIES[a.how] or error(("how: expected alter, swap, omit or skip, found '%s'"):format(a.how), 0)
+    local traitor = c.traitors[1]
+    local victim = (traitor + 1) % c.n
+    c:partition { { victim } }
+    c:await(a.cut * c.view_timeout)
+    c:heal()
+    local true_answers = { { "proof", "epochs", "chunk" }, from = c:peers(traitor), to = victim, optional = true }
+    local lost = c:drop(true_answers)
+    local answer = { a.how == "skip" and "epochs" or "chunk", by = traitor, to = victim }
+    c:forge(answer, lie)
+    c:given(answer)
+    c:heal(lost)
+    c:delay(true_answers, c.view_timeout / 8)
+    if a.kill then
+      c:await(c.view_timeout / 16)
+      c:restart(victim)
     end
-    local lie = LIES[a.how](m)
-    if lie == nil then return end
-    premise_shown(c, "replica %d got a false answer", s.victim)
-    if a.kill and not s.has_lied then c:after(c.view_timeout / 16, function() c:restart(s.victim) end) end
-    s.has_lied = true
-    return lie and replace(lie:sign(m.from), a.how) or drop(a.how)
   end,
 }
