@@ -11,11 +11,10 @@ return attack "false-measurements" {
 
   traitors = function(c) return { table.unpack(c:backups(0), 1, c.f) } end,
 
-  on_start = function(c) premise_open(c, "no traitor sent a message `measurement`") end,
-
-  on_message = by_signer(function(c, m, a)
-    if m.type ~= "measurement" or not c:is_traitor(m.from) then return end
-    premise_shown(c, "replica %d reported %g s for a height", m.from, a.seconds)
-    return replace(assert(m:with { microseconds = math.floor(a.seconds * 1e6) }):sign(m.from), "a false measurement")
-  end),
+  run = function(c, a)
+    if not pcall(c.matcher, c, { "measurement" }) then return premise_open(c, "the protocol has no `measurement`") end
+    c:forge({ "measurement", by = c.traitors }, function(m)
+      return assert(m:with { microseconds = math.floor(a.seconds * 1e6) }):sign(m.from)
+    end)
+  end,
 }

@@ -14,18 +14,14 @@ return attack "inflate-seats" {
   expect   = { safety = true, liveness = true, evidence = true },
   verdict  = "caught  seats  replica 4 claims 5000 seats in step cert of round 9, period 0; its proof gives 291",
 
-  on_start = function(c, a)
-    c.state.victim = c:peers(c.traitors[1])[1]
-    premise_open(c, "replica %d sent no vote of the phase %s", c.traitors[1], a.phase)
-  end,
-
-  on_message = function(c, m, a)
-    if m.to ~= c.state.victim or m.phase ~= a.phase then return end
-    if not (c:is_traitor(m.from) and is_own(m)) then return delay(a.late, "the false vote is to come first") end
-    local weight = c.judged.committees.weight
-    if not weight then return premise_open(c, "`weight` in the protocol file is a function, but the attack needs the "
-      .. "name of a field") end
-    premise_shown(c, "replica %d was sent a vote with %d seats", m.to, a.seats)
-    return replace(m:with { value = m.value:reverse(), [weight] = a.seats }:sign(m.signer), "more seats, for another value")
+  run = function(c, a)
+    local traitor, weight = c.traitors[1], c.judged.committees.weight
+    local victim = c:peers(traitor)[1]
+    if not weight then return premise_open(c, "`weight` in the protocol file must name a field, but is a function") end
+    if not pcall(c.matcher, c, { a.phase }) then return premise_open(c, "the protocol has no %s votes", a.phase) end
+    if a.late > 0 then c:delay({ a.phase, sequence = "any", to = victim }, a.late) end
+    c:forge({ a.phase, sequence = "any", by = traitor, to = victim }, function(m)
+      return m:with { value = m.value:reverse(), [weight] = a.seats }:sign(traitor)
+    end)
   end,
 }
