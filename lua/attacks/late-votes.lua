@@ -8,13 +8,7 @@ return attack "late-votes" {
     share    = { 1.0, "share of the votes that are late, 0 to 1", min = 0, max = 1 },
     traitors = { 1, "the number of traitors, at most f. The seed chooses the replicas", min = 1 },
   },
-  traitors = function(c, a)
-    local list = {}
-    for id in pairs(c:split(c.replicas, math.min(a.traitors, c.f) / #c.replicas, "traitors")) do
-      list[#list + 1] = c:traitor(id)
-    end
-    return list
-  end,
+  traitors = require "attacks.lib.random_traitors",
   expect   = { safety = true, liveness = true },
   verdict  = "suspect  replica 2  its votes come 50.0 ms after those of the others",
 

@@ -9,13 +9,7 @@ return attack "unequal-votes" {
       .. "are dropped)", min = 0, max = 60 },
     traitors = { 1, "the number of traitors, at most f. The seed chooses the replicas", min = 1 },
   },
-  traitors = function(c, a)
-    local list = {}
-    for id in pairs(c:split(c.replicas, math.min(a.traitors, c.f) / #c.replicas, "traitors")) do
-      list[#list + 1] = c:traitor(id)
-    end
-    return list
-  end,
+  traitors = require "attacks.lib.random_traitors",
   expect   = { safety = true, liveness = true },
   verdict  = "suspect  replica 2  100 % of its votes leave some peers out",
 
