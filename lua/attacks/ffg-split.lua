@@ -60,8 +60,4 @@ return attack "ffg-split" {
     local s, side = c.state, c.state.side_of[e.node]
     if side and s.own[e.value] == side then s.is_final[side] = true end
   end,
-
-  on_end = function(c)
-    for _, id in ipairs(c.traitors) do c:resume(id) end
-  end,
 }

@@ -7,11 +7,7 @@ return attack "leaders-down" {
   verdict  = "holds  dead-leaders  after a few rounds only working replicas are elected",
 
   on_start = function(c, a)
-    c.state.dead = c:split(c.replicas, math.min((a.count < 0 and c.f or a.count) / c.n, 1))
-    for id in pairs(c.state.dead) do c:kill(id) end
-  end,
-
-  on_end = function(c)
-    for id in pairs(c.state.dead) do c:restart(id) end
+    local count = a.count < 0 and c.f or a.count
+    for id in pairs(c:split(c.replicas, math.min(count / c.n, 1))) do c:kill(id) end
   end,
 }

@@ -19,12 +19,8 @@ return attack "poison-state" {
     s.traitor = c.traitors[1]
     s.victim, s.lies = (s.traitor + 1) % c.n, 0
     premise_open(c, "replica %d was sent no state. Raise --arg cut, so that it falls further behind", s.victim)
-    local others = {}
-    for _, id in ipairs(c.replicas) do
-      if id ~= s.victim then table.insert(others, id) end
-    end
     local function cut(c, a)
-      c:partition{ { s.victim }, others }
+      c:partition { { s.victim } }
       c:after(a.cut, function(c) c:heal() end)
       c:after(a.every, cut)
     end
