@@ -20,20 +20,18 @@ return attack "dag-fork" {
   verdict  = "caught  forks  replica 2 made two units for round 26: 4be1a07c… and 90d3f1e2…",
 
   on_start = function(c)
-    c.state.forks, c.state.correct = {}, {}
-    for _, id in ipairs(c.replicas) do
-      if c:is_traitor(id) then c.state.forks[id] = { count = 0 } else table.insert(c.state.correct, id) end
-    end
+    for _, id in ipairs(c.traitors) do c.state[id] = { count = 0 } end
     premise_open(c, "replica %d sent no unit", c.traitors[1])
   end,
 
   on_message = by_signer(function(c, m, a)
     if not c:is_traitor(m.from) or not is_own(m) then return end
-    local forks = c.state.forks[m.from]
+    local forks = c.state[m.from]
     if not forks[m.value] and forks.count < a.rounds and m.occurrence == 0 then
       local second, why = m:perturb()
       if not second then return premise_open(c, "no second unit: %s", why) end
-      forks[m.value], forks.count = { second = second:sign(m.from), side = c:split(c.state.correct, a.share, m.value) }, forks.count + 1
+      forks[m.value] = { second = second:sign(m.from), side = c:split(c:others(c.traitors), a.share, m.value) }
+      forks.count = forks.count + 1
     end
     local fork = forks[m.value]
     if not (fork and fork.side[m.to]) then return end

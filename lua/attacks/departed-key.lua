@@ -22,11 +22,7 @@ return attack "departed-key" {
     if m.from >= c.n or m.to >= c.n or s.is_over then return end
     if not s.side then
       if m.kind ~= "vote" or c:power(a.by) > 0 then return end
-      local members = {}
-      for _, id in ipairs(c.replicas) do
-        if c:power(id) > 0 then table.insert(members, id) end
-      end
-      s.side = c:split(members, 1 / 2)
+      s.side = c:split(c:others(), 1 / 2)
       c:prolong(a.lasts * c.view_timeout)
       c:after(a.lasts * c.view_timeout, function() s.is_over = true end)
     end
