@@ -61,7 +61,7 @@ static void advance_front(struct tc_oracle *o, uint32_t leader, enum duty duty, 
         struct track *t = &o->replicas[node].tracks[duty];
         if (node == leader)
             continue;
-        if (t->steps++ == 0)
+        if (t->steps++ == 0 || (duty == VOTING && !tc_progress_has_power(o, node)))
             t->since_ns = now_ns;
         tc_progress_check(o, node, duty, now_ns);
     }
@@ -141,11 +141,25 @@ static bool record_proposal(struct tc_oracle *o, uint32_t node, uint64_t place, 
     return t->steps == 0 || o->proposals >= STEPS_MIN;
 }
 
+/* Votes without a sequence number are placed by their views. If these begin anew in an epoch, they are counted on. */
+static uint64_t count_view(struct tc_oracle *o, struct replica *r, const struct tc_statement *s)
+{
+    o->has_epochs |= s->kind == TC_KIND_VOTE && s->has_epoch && !s->has_sequence;
+    if (!s->has_view || !s->has_epoch || !o->has_epochs)
+        return s->has_view ? s->view : 0;
+    if (s->epoch > o->epoch)
+        o->views_before = tc_max(o->views_before, tc_since_ns(o->view, s->view));
+    o->epoch = tc_max(o->epoch, s->epoch);
+    if (s->epoch == o->epoch)
+        r->views_before = o->views_before;
+    return r->views_before + s->view;
+}
+
 static void record_vote(struct tc_oracle *o, uint32_t node, const struct tc_statement *s, uint64_t now_ns)
 {
     struct replica *r = &o->replicas[node];
     struct track *t = &r->tracks[VOTING];
-    const uint64_t place = s->has_sequence ? s->sequence : s->view, view = s->has_view ? s->view : 0;
+    const uint64_t view = count_view(o, r, s), place = s->has_sequence ? s->sequence : view;
     if (s->kind == TC_KIND_PROPOSE) {
         if (!record_proposal(o, node, place, view))
             return;
@@ -201,7 +215,7 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
     else if ((s->kind == TC_KIND_VOTE || s->kind == TC_KIND_PROPOSE) && (s->has_sequence || s->has_view))
         record_vote(o, node, s, observation->time_ns);
     else if (s->kind == TC_KIND_VIEW_CHANGE)
-        r->asked_view = tc_max(r->asked_view, s->has_view ? s->view : o->view + 1);
+        r->asked_view = tc_max(r->asked_view, s->has_view ? count_view(o, r, s) : o->view + 1);
     else if (s->kind == TC_KIND_CHECKPOINT)
         record_checkpoint(o, s->has_sequence ? s->sequence : TC_NEVER_NS, observation->time_ns);
 }
@@ -268,7 +282,7 @@ static void replica_progress_observe(struct tc_oracle *o, const struct tc_observ
         o->end_ns = observation->phase.phase == TC_RUN_ENDED ? observation->time_ns : 0;
     } else if (is_replica && observation->kind == TC_OBS_VIEW) {
         struct replica *r = &o->replicas[observation->node];
-        r->asked_view = tc_max(r->asked_view, observation->view.view);
+        r->asked_view = tc_max(r->asked_view, r->views_before + observation->view.view);
     } else if (is_replica) {
         record_process(&o->replicas[observation->node], observation);
         if (observation->kind == TC_OBS_NODE_UP && observation->joins_by)

@@ -80,6 +80,7 @@ struct replica {
     uint64_t exit_ns, down_ns; /* last exit; time from then to its restart */
     uint64_t proposed, voted;  /* 1 + place of its last proposal, and of its foremost vote */
     uint64_t proposed_view;
+    uint64_t views_before;       /* as in the oracle, for the epoch of its last message */
     bool is_cut, is_heard;       /* it is cut off now; a message of its own has been on a link since */
     bool is_started, is_reached; /* a process of it has started; a message of a peer was delivered to it */
     bool has_left;               /* its process has exited unasked, and no other has started */
@@ -107,6 +108,7 @@ struct tc_oracle {
     uint64_t places[TC_PHASE_COUNT]; /* of the foremost vote of each phase */
     struct tc_faults faults;         /* in force until the present observation; joining is no fault here */
     uint64_t view;                   /* of the foremost vote */
+    uint64_t epoch, views_before;    /* the foremost epoch, and what is added to its views to count them on */
     uint64_t busy_ns;                /* the end of the attack, or the last time at which more than f were faulty */
     uint64_t misled_ns;              /* last proposal of a faulty replica during the attack */
     uint64_t proposals;              /* in a row, of `proposer` */
@@ -116,6 +118,7 @@ struct tc_oracle {
     uint64_t end_ns;           /* 0: the run goes on */
     enum tc_phase first_phase; /* of the first vote for the foremost sequence number */
     bool has_checkpoints, has_view_changes;
+    bool has_epochs;  /* votes have an epoch, and no sequence number */
     bool was_overdue; /* a replica has been behind for longer than the bound, and was not reported */
 };
 
@@ -186,6 +189,8 @@ const struct phase_track *tc_progress_find_debt(const struct replica *r);
 
 /* Whether the replica has voting power, and its votes would pass through turncoat. */
 bool tc_progress_are_votes_seen(const struct tc_oracle *o, uint32_t node);
+/* Whether it has power where the others vote now. If powers are not known, one without a key of its own has none. */
+bool tc_progress_has_power(const struct tc_oracle *o, uint32_t node);
 
 /* Read a delivered proposal, a vote that the replica has sent, and a decision of a replica that has duties. Call them
  * before the tracks change. The last one reports a replica that has refused too many proposals. */

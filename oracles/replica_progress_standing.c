@@ -19,11 +19,12 @@
 /* What a track amounts to, from best to worst. */
 enum standing { FOLLOWS, FAULTY, LOST, NO_WORK, LATER_VIEW, LAGS, TRAILS, OWES_PHASE, UNSETTLED, UNEXPLAINED, STUCK };
 
-/* Where powers are not known, a replica without a key of its own is a full node. */
-static bool has_power(const struct tc_oracle *o, uint32_t node)
+bool tc_progress_has_power(const struct tc_oracle *o, uint32_t node)
 {
     const struct tc_protocol_env *env = &o->env->protocol_env;
-    const struct tc_power_set *set = env->powers ? tc_powers_at(env->powers, o->fronts[VOTING].place) : NULL;
+    const struct tc_statement foremost = {
+        .has_sequence = true, .sequence = o->fronts[VOTING].place, .has_epoch = o->has_epochs, .epoch = o->epoch};
+    const struct tc_power_set *set = env->powers ? tc_powers_of(env->powers, &foremost) : NULL;
     uint64_t total = 0;
     if (env->powers)
         return set ? set->of[node] > 0 : o->replicas[node].tracks[VOTING].has_stepped;
@@ -101,7 +102,7 @@ static enum standing weigh_wait(const struct tc_oracle *o, uint32_t node, enum d
 
 bool tc_progress_are_votes_seen(const struct tc_oracle *o, uint32_t node)
 {
-    return o->env->links_complete && o->fronts[VOTING].step_ns > 0 && has_power(o, node);
+    return o->env->links_complete && o->fronts[VOTING].step_ns > 0 && tc_progress_has_power(o, node);
 }
 
 /* True if the replica still takes steps, but those that the others took more than a bound ago; or if it has not become

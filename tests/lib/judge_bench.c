@@ -291,7 +291,7 @@ static struct tc_message make(struct bench *b, const struct toy *statements, siz
                                     .origin = i == 0 ? TC_ORIGIN_DIRECT : TC_ORIGIN_EMBEDDED};
     struct tc_message m = {0};
     struct tc_slice frame = {.data = (const uint8_t *)packed, .len = count * sizeof *packed};
-    toy_decode(b->config.protocol, frame, &b->arena, &m);
+    b->config.protocol->decode(b->config.protocol, frame, &b->arena, &m);
     if (b->called && statements[0].type == TOY_NEW_VIEW)
         ((struct tc_statement *)(uintptr_t)m.statements)->slot = 0;
     return m;

@@ -224,6 +224,48 @@ static void a_replica_that_never_votes_needs_the_power_0(void **state)
     }
 }
 
+static void a_replica_that_gains_power_has_a_whole_bound_for_its_first_vote(void **state)
+{
+    for (int votes = 0; votes < 2; votes++) {
+        struct chain c;
+        chain_init(&c);
+        c.protocol.votes_weigh = true;
+        chain_begin(&c);
+        bench_powers(&c.b, 1, (const uint64_t[]){1, 1, 1, 1});
+        bench_powers(&c.b, c.height + 1, (const uint64_t[]){1, 1, 1, 0});
+        chain_steps(&c, LONG_STEPS, ALL, OTHERS);
+        bench_powers(&c.b, c.height + 1, (const uint64_t[]){1, 1, 1, 1});
+        chain_steps(&c, LONG_STEPS, ALL, votes ? ALL : OTHERS);
+        chain_expect(&c, !votes, "replicas", votes ? TC_SHOWN : TC_BROKEN);
+    }
+}
+
+/* As in DiemBFT: a vote has an epoch and a round, but no sequence number. Each epoch has ten rounds. */
+static int decode_with_epochs(const struct tc_protocol *self, struct tc_slice frame, struct tc_arena *arena,
+                              struct tc_message *m)
+{
+    const int status = toy_protocol.decode(self, frame, arena, m);
+    struct tc_statement *vote = (struct tc_statement *)m->statements;
+    vote->has_epoch = true;
+    vote->epoch = vote->sequence / 10;
+    vote->view = vote->sequence % 10;
+    vote->has_sequence = false;
+    vote->sequence = 0;
+    return status;
+}
+
+static void votes_are_owed_also_where_views_begin_anew_in_each_epoch(void **state)
+{
+    for (int votes = 0; votes < 2; votes++) {
+        struct chain c;
+        chain_init(&c);
+        c.protocol.decode = decode_with_epochs;
+        chain_begin(&c);
+        chain_steps(&c, LONG_STEPS, ALL, votes ? ALL : OTHERS);
+        chain_expect(&c, !votes, "replicas", votes ? TC_SHOWN : TC_BROKEN);
+    }
+}
+
 static void messages_without_a_row_may_be_view_changes(void **state)
 {
     struct chain c;
@@ -343,6 +385,8 @@ int main(void)
         cmocka_unit_test(a_replica_that_kept_a_link_during_a_cut_hid_no_view_change),
         cmocka_unit_test(a_leader_owes_votes_only_where_leaders_vote),
         cmocka_unit_test(a_replica_that_never_votes_needs_the_power_0),
+        cmocka_unit_test(a_replica_that_gains_power_has_a_whole_bound_for_its_first_vote),
+        cmocka_unit_test(votes_are_owed_also_where_views_begin_anew_in_each_epoch),
         cmocka_unit_test(messages_without_a_row_may_be_view_changes),
         cmocka_unit_test(a_traitor_owes_nothing_and_an_idle_cluster_shows_nothing),
         cmocka_unit_test(a_cluster_at_rest_leaves_no_replica_behind_after_a_fault),
