@@ -55,14 +55,13 @@ static void advance_front(struct tc_oracle *o, uint32_t leader, enum duty duty, 
     }
     if (interval && place / interval > front->place / interval)
         record_checkpoint(o, place / interval * interval, now_ns);
+    const uint64_t gap_ns = tc_since_ns(now_ns, front->step_ns);
     front->place = place;
     front->step_ns = now_ns;
     for (uint32_t node = 0; node < count_replicas(o); node++) {
-        struct track *t = &o->replicas[node].tracks[duty];
         if (node == leader)
             continue;
-        if (t->steps++ == 0 || (duty == VOTING && !tc_progress_has_power(o, node)))
-            t->since_ns = now_ns;
+        tc_progress_count_step(o, node, duty, gap_ns, now_ns);
         tc_progress_check(o, node, duty, now_ns);
     }
 }
@@ -150,9 +149,10 @@ static uint64_t count_view(struct tc_oracle *o, struct replica *r, const struct 
     if (s->epoch > o->epoch)
         o->views_before = tc_max(o->views_before, tc_since_ns(o->view, s->view));
     o->epoch = tc_max(o->epoch, s->epoch);
+    r->epoch = tc_max(r->epoch, s->epoch);
     if (s->epoch == o->epoch)
         r->views_before = o->views_before;
-    return r->views_before + s->view;
+    return s->epoch < r->epoch ? 0 : r->views_before + s->view; /* 0: it is late, or relayed */
 }
 
 static void record_vote(struct tc_oracle *o, uint32_t node, const struct tc_statement *s, uint64_t now_ns)
@@ -205,7 +205,7 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
     struct replica *r = &o->replicas[node];
     r->is_heard |= node == m->from;
     if (s && s->has_view && (s->kind == TC_KIND_OTHER || s->kind == TC_KIND_SYNC) && o->env->protocol->hides_views) {
-        r->asked_view = tc_max(r->asked_view, s->view);
+        r->asked_view = tc_max(r->asked_view, count_view(o, r, s));
         r->was_isolated = false; /* it has told its view since */
     }
     if (s && node == m->from)
@@ -282,7 +282,7 @@ static void replica_progress_observe(struct tc_oracle *o, const struct tc_observ
         o->end_ns = observation->phase.phase == TC_RUN_ENDED ? observation->time_ns : 0;
     } else if (is_replica && observation->kind == TC_OBS_VIEW) {
         struct replica *r = &o->replicas[observation->node];
-        r->asked_view = tc_max(r->asked_view, r->views_before + observation->view.view);
+        r->asked_view = tc_max(r->asked_view, observation->view.view);
     } else if (is_replica) {
         record_process(&o->replicas[observation->node], observation);
         if (observation->kind == TC_OBS_NODE_UP && observation->joins_by)

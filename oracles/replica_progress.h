@@ -27,6 +27,7 @@ struct track {
     bool has_stepped, is_reported;
     bool is_disturbed, has_lost; /* since it was last level with the others */
     bool is_joining;             /* it has not been level since the replica began to join */
+    bool is_powerless;           /* at the last step of the others */
 };
 
 /* A replica's votes of one phase. */
@@ -80,13 +81,13 @@ struct replica {
     uint64_t exit_ns, down_ns; /* last exit; time from then to its restart */
     uint64_t proposed, voted;  /* 1 + place of its last proposal, and of its foremost vote */
     uint64_t proposed_view;
-    uint64_t views_before;       /* as in the oracle, for the epoch of its last message */
-    bool is_cut, is_heard;       /* it is cut off now; a message of its own has been on a link since */
-    bool is_started, is_reached; /* a process of it has started; a message of a peer was delivered to it */
-    bool has_left;               /* its process has exited unasked, and no other has started */
-    bool was_isolated;           /* since its last vote, a cut has ended during which it was not heard */
-    bool has_refused_often;      /* its refusals have been reported */
-    uint64_t asked_view;         /* highest view that it has asked for */
+    uint64_t epoch, views_before; /* as in the oracle, for its own foremost epoch */
+    bool is_cut, is_heard;        /* it is cut off now; a message of its own has been on a link since */
+    bool is_started, is_reached;  /* a process of it has started; a message of a peer was delivered to it */
+    bool has_left;                /* its process has exited unasked, and no other has started */
+    bool was_isolated;            /* since its last vote, a cut has ended during which it was not heard */
+    bool has_refused_often;       /* its refusals have been reported */
+    uint64_t asked_view;          /* highest view that it has asked for */
     /* Its catching up since its last fault, or its last vote that was level: 1 + the least number of decisions by which
      * it was behind (0: it has not begun), and the time at which it reached that. */
     uint64_t least_lag, gained_ns;
@@ -189,8 +190,8 @@ const struct phase_track *tc_progress_find_debt(const struct replica *r);
 
 /* Whether the replica has voting power, and its votes would pass through turncoat. */
 bool tc_progress_are_votes_seen(const struct tc_oracle *o, uint32_t node);
-/* Whether it has power where the others vote now. If powers are not known, one without a key of its own has none. */
-bool tc_progress_has_power(const struct tc_oracle *o, uint32_t node);
+/* Counts a step of the others, `gap_ns` after their last. The time for a vote passes only while it has power. */
+void tc_progress_count_step(struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t gap_ns, uint64_t now_ns);
 
 /* Read a delivered proposal, a vote that the replica has sent, and a decision of a replica that has duties. Call them
  * before the tracks change. The last one reports a replica that has refused too many proposals. */

@@ -26,7 +26,7 @@ static void count_missed(struct tc_oracle *o, enum tc_phase phase, uint64_t now_
         struct phase_track *t = &r->phases[phase];
         const bool follows = r->tracks[VOTING].steps < STEPS_MIN && !r->tracks[DECIDING].is_disturbed;
         const bool leads = o->proposals > 0 && o->proposer == node;
-        if (t->is_owed && follows && !leads && t->missed++ == 0)
+        if (t->is_owed && follows && !leads && !r->tracks[VOTING].is_powerless && t->missed++ == 0)
             t->since_ns = now_ns;
     }
 }

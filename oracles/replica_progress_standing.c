@@ -19,7 +19,8 @@
 /* What a track amounts to, from best to worst. */
 enum standing { FOLLOWS, FAULTY, LOST, NO_WORK, LATER_VIEW, LAGS, TRAILS, OWES_PHASE, UNSETTLED, UNEXPLAINED, STUCK };
 
-bool tc_progress_has_power(const struct tc_oracle *o, uint32_t node)
+/* Where powers are not known, a replica without a key of its own is a full node. */
+static bool has_power(const struct tc_oracle *o, uint32_t node)
 {
     const struct tc_protocol_env *env = &o->env->protocol_env;
     const struct tc_statement foremost = {
@@ -54,6 +55,17 @@ static uint64_t get_clock_ns(const struct tc_oracle *o, const struct replica *r,
     const uint64_t excused_ns = t == &r->tracks[VOTING] ? tc_max(r->gained_ns, o->misled_ns) : 0;
     const uint64_t since_ns = tc_max(t->since_ns, excused_ns);
     return tc_max(tc_max(since_ns, t->trigger_ns), tc_max(r->disturbed_ns, o->busy_ns));
+}
+
+void tc_progress_count_step(struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t gap_ns, uint64_t now_ns)
+{
+    struct track *t = &o->replicas[node].tracks[duty];
+    const bool was_powerless = t->is_powerless;
+    t->is_powerless = duty == VOTING && !has_power(o, node);
+    if (was_powerless || t->is_powerless)
+        t->since_ns = tc_min(get_clock_ns(o, &o->replicas[node], t) + gap_ns, now_ns);
+    if (!t->is_powerless && t->steps++ == 0)
+        t->since_ns = now_ns;
 }
 
 /* True if the others still take steps. */
@@ -102,7 +114,7 @@ static enum standing weigh_wait(const struct tc_oracle *o, uint32_t node, enum d
 
 bool tc_progress_are_votes_seen(const struct tc_oracle *o, uint32_t node)
 {
-    return o->env->links_complete && o->fronts[VOTING].step_ns > 0 && tc_progress_has_power(o, node);
+    return o->env->links_complete && o->fronts[VOTING].step_ns > 0 && has_power(o, node);
 }
 
 /* True if the replica still takes steps, but those that the others took more than a bound ago; or if it has not become
@@ -318,12 +330,13 @@ static void describe_track(const struct tc_oracle *o, uint32_t node, enum duty d
         tc_progress_describe_join(o, node, duty, t);
         return;
     }
-    tc_text_add(t, "%s", tc_say_who(node).text);
-    if (track->has_stepped) {
-        tc_text_add(t, " has not %s since %s", verb, tc_say_sequence(o->env->protocol, track->place).text);
-    } else {
-        tc_text_add(t, " has never %s", verb);
+    tc_text_add(t, "%s has %s %s", tc_say_who(node).text, track->has_stepped ? "not" : "never", verb);
+    if (duty == VOTING && o->views_before > 0) { /* the places are no numbers that the user knows */
+        tc_text_add(t, " in %" PRIu64 " views, up to epoch %" PRIu64, track->steps, o->epoch);
+        return;
     }
+    if (track->has_stepped)
+        tc_text_add(t, " since %s", tc_say_sequence(o->env->protocol, track->place).text);
     tc_text_add(t, ", while the others reached %s", tc_say_sequence(o->env->protocol, o->fronts[duty].place).text);
 }
 

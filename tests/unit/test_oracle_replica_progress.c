@@ -235,7 +235,23 @@ static void a_replica_that_gains_power_has_a_whole_bound_for_its_first_vote(void
         bench_powers(&c.b, c.height + 1, (const uint64_t[]){1, 1, 1, 0});
         chain_steps(&c, LONG_STEPS, ALL, OTHERS);
         bench_powers(&c.b, c.height + 1, (const uint64_t[]){1, 1, 1, 1});
+        bench_wait(&c.b, LONG_STEPS * STEP); /* a pause before its first slot is not its fault */
         chain_steps(&c, LONG_STEPS, ALL, votes ? ALL : OTHERS);
+        assert_int_equal(bench_verdict(&c.b, "replica-progress"), votes ? TC_HOLDS : TC_VIOLATED);
+    }
+}
+
+static void short_times_with_power_add_up(void **state)
+{
+    for (int votes = 0; votes < 2; votes++) {
+        struct chain c;
+        chain_init(&c);
+        c.protocol.votes_weigh = true;
+        chain_begin(&c);
+        for (uint64_t turn = 0; turn < LONG_STEPS; turn++) {
+            bench_powers(&c.b, c.height + 1, (const uint64_t[]){1, 1, 1, turn % 2});
+            chain_steps(&c, 5, ALL, votes && turn % 2 ? ALL : OTHERS);
+        }
         chain_expect(&c, !votes, "replicas", votes ? TC_SHOWN : TC_BROKEN);
     }
 }
@@ -261,6 +277,7 @@ static void votes_are_owed_also_where_views_begin_anew_in_each_epoch(void **stat
         chain_init(&c);
         c.protocol.decode = decode_with_epochs;
         chain_begin(&c);
+        bench_broadcast(&c.b, (struct toy){.type = TOY_COMMIT, .sequence = 19, .value = 'a'}); /* of the last epoch */
         chain_steps(&c, LONG_STEPS, ALL, votes ? ALL : OTHERS);
         chain_expect(&c, !votes, "replicas", votes ? TC_SHOWN : TC_BROKEN);
     }
@@ -386,6 +403,7 @@ int main(void)
         cmocka_unit_test(a_leader_owes_votes_only_where_leaders_vote),
         cmocka_unit_test(a_replica_that_never_votes_needs_the_power_0),
         cmocka_unit_test(a_replica_that_gains_power_has_a_whole_bound_for_its_first_vote),
+        cmocka_unit_test(short_times_with_power_add_up),
         cmocka_unit_test(votes_are_owed_also_where_views_begin_anew_in_each_epoch),
         cmocka_unit_test(messages_without_a_row_may_be_view_changes),
         cmocka_unit_test(a_traitor_owes_nothing_and_an_idle_cluster_shows_nothing),
