@@ -1,4 +1,5 @@
 -- Reads and makes messages, for all tables of the library.
+local lists = require "lists"
 
 ---@class experiment.Messages
 ---@field PLACES ("view"|"sequence"|"epoch")[] the numbers that say where a statement belongs
@@ -31,7 +32,10 @@ end
 
 ---@param m turncoat.Message
 ---@return boolean is_help it may bring its receiver closer to a decision, unlike a heartbeat or a handshake
-function messages.is_help(m) return messages.IS_STATEMENT[m.kind] or m.kind == "sync" end
+function messages.is_help(m)
+  if m.kind ~= "other" or not m.decoded then return messages.IS_STATEMENT[m.kind] or m.kind == "sync" end
+  return lists.find(m.statements, function(carried) return messages.IS_STATEMENT[carried.kind] end) ~= nil
+end
 
 ---@param m turncoat.Message
 ---@param other turncoat.Message

@@ -180,6 +180,7 @@ return model "NAME" {
     timeout = view_change { view = "round", sequence = "height" },
     prepared = certificate("prepare", slot),
     committed = certificate("commit", slot),
+    decisions = sync {},
   },
   leader = function(round, n, height) return (height + round) % n end,
   second = function(m)
