@@ -339,14 +339,6 @@ int tc_supervisor_damage(struct tc_supervisor *supervisor, uint16_t node, const 
     return send_command(supervisor, &command, NULL, 0, err);
 }
 
-int tc_supervisor_terminate(struct tc_supervisor *supervisor, uint16_t node)
-{
-    if (!tc_nodeset_has(&supervisor->known, node))
-        return TC_ENOT_FOUND;
-    const struct tc_process_command command = {.op = TC_PROCESS_TERMINATE, .node = node};
-    return send_command(supervisor, &command, NULL, 0, NULL);
-}
-
 int tc_supervisor_pid(const struct tc_supervisor *supervisor, uint16_t node)
 {
     return node < TC_NODES_MAX ? supervisor->pids[node] : 0;

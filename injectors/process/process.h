@@ -169,10 +169,6 @@ int tc_supervisor_set_disk(struct tc_supervisor *supervisor, uint16_t node, cons
 int tc_supervisor_damage(struct tc_supervisor *supervisor, uint16_t node, const struct tc_disk_damage *damage,
                          struct tc_error *err);
 
-/* Sends SIGTERM to a process. TC_ENOT_FOUND if it does not run. Only used by tests of processes that handle SIGTERM,
- * since tc_supervisor_stop ends all processes. */
-int tc_supervisor_terminate(struct tc_supervisor *supervisor, uint16_t node);
-
 /* The pid, and so the process group, that tc_supervisor_next last reported of this node. 0: none yet. */
 int tc_supervisor_pid(const struct tc_supervisor *supervisor, uint16_t node);
 

@@ -466,9 +466,6 @@ static void execute_command(struct supervisor *supervisor, const struct tc_proce
     case TC_PROCESS_ECHO:
         send_report(supervisor, &(struct tc_process_report){.is_echo = true}, NULL, 0);
         break;
-    case TC_PROCESS_TERMINATE:
-        terminate_child(node);
-        break;
     case TC_PROCESS_SCRATCH:
         if (command->string_bytes == 0 || command->strings[command->string_bytes - 1] != '\0')
             kill_all_and_exit(supervisor); /* a malformed packet, as in receive_command */

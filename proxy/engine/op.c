@@ -293,9 +293,7 @@ static void stop_process(struct tc_engine *e, const struct tc_op *op, struct tc_
 
 static void run_node_op(struct tc_engine *e, const struct tc_op *op)
 {
-    struct tc_decision d = start_decision(e, op);
-    d.from = TC_NODE_NONE;
-    d.to = TC_NODE_NONE;
+    struct tc_decision d = tc_engine_decide(e, op->verb, NULL);
     d.node = op->node;
     if (op->node >= TC_NODES_MAX) {
         tc_engine_resolve(e, &d);
@@ -352,9 +350,7 @@ void tc_engine_run_ops(struct tc_engine *e)
             send_script_frame(e, op);
             break;
         case TC_RELEASE:
-            d = start_decision(e, op);
-            d.from = TC_NODE_NONE;
-            d.to = TC_NODE_NONE;
+            d = tc_engine_decide(e, op->verb, NULL);
             d.bytes = op->frame;
             d.count = tc_engine_release(e, op);
             d.effective = d.count > 0;
@@ -366,9 +362,7 @@ void tc_engine_run_ops(struct tc_engine *e)
             cut_links(e, op);
             break;
         case TC_HEAL:
-            d = start_decision(e, op);
-            d.from = TC_NODE_NONE;
-            d.to = TC_NODE_NONE;
+            d = tc_engine_decide(e, op->verb, NULL);
             d.effective = tc_engine_heal_links(e);
             tc_engine_resolve(e, &d);
             break;

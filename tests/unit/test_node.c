@@ -7,6 +7,7 @@
 #include "reference/node/node.h"
 
 #include <setjmp.h>
+#include <signal.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -61,6 +62,13 @@ static int run_client(int argc, char **argv)
 
 /* ---- the tests ---- */
 
+static void terminate(const struct cluster *c, uint16_t node)
+{
+    const int pid = tc_supervisor_pid(c->supervisor, node);
+    assert_true(pid > 0);
+    assert_int_equal(kill(-pid, SIGTERM), 0);
+}
+
 static void test_a_cluster_serves_a_load_and_exits(void **state)
 {
     struct tc_scenario scenario = four_replicas((uint32_t)from_environment("TC_SOAK_CLIENTS", 4));
@@ -76,14 +84,14 @@ static void test_a_cluster_serves_a_load_and_exits(void **state)
                       (double)(c->decisions - decisions) / seconds);
     }
     assert_int_equal(c->exits, 0);
-    assert_int_equal(tc_supervisor_terminate(c->supervisor, TC_CLIENT_FIRST), 0);
+    terminate(c, TC_CLIENT_FIRST);
     assert_true(wait_until(c, exits_reach, 1));
     assert_int_equal(c->status[TC_CLIENT_FIRST], 0);
     assert_true(wait_until(c, load_printed, 0));
     print_message("%s\n", c->load);
     assert_non_null(strstr(c->load, "\"failed\":0"));
     for (uint16_t i = 0; i < 4; i++)
-        assert_int_equal(tc_supervisor_terminate(c->supervisor, i), 0);
+        terminate(c, i);
     assert_true(wait_until(c, exits_reach, 5));
     for (uint16_t i = 0; i < 4; i++) {
         assert_int_equal(c->status[i], 0);
@@ -140,7 +148,7 @@ static void test_kills_under_load_lose_nothing(void **state)
     for (int i = 0; i < 4; i++)
         highest = c->highest[i] > highest ? c->highest[i] : highest;
     assert_true(wait_until(c, replica_0_reaches, highest)); /* killed replicas catch up */
-    assert_int_equal(tc_supervisor_terminate(c->supervisor, TC_CLIENT_FIRST), 0);
+    terminate(c, TC_CLIENT_FIRST);
     assert_true(wait_until(c, load_printed, 0));
     print_message("%s\n%llu decisions, %llu replayed, %llu stable\n", c->load, (unsigned long long)c->decisions,
                   (unsigned long long)c->replayed, (unsigned long long)c->stable);

@@ -113,7 +113,6 @@ static void test_an_unknown_node_is_an_error(void **state)
     struct tc_error err = {0};
     assert_int_equal(tc_supervisor_act(supervisor, 7, TC_KILL, &err), TC_ENOT_FOUND);
     assert_non_null(strstr(err.text, "7"));
-    assert_int_equal(tc_supervisor_terminate(supervisor, 7), TC_ENOT_FOUND);
     tc_supervisor_stop(supervisor);
 }
 
@@ -164,20 +163,6 @@ static void test_kill_and_restart(void **state)
     close(event.stdout_fd);
     tc_supervisor_stop(supervisor);
     assert_false(is_running(third));
-}
-
-static void test_terminate(void **state)
-{
-    struct tc_supervisor *supervisor = supervisor_new();
-    spawn_shell(supervisor, 0, "trap 'exit 5' TERM; echo ready; while :; do sleep 0.01; done", "", "");
-    struct tc_process_event event = next_event(supervisor);
-    char line[32];
-    read_line(event.stdout_fd, line, sizeof line);
-    close(event.stdout_fd);
-    assert_int_equal(tc_supervisor_terminate(supervisor, 0), 0);
-    event = next_event(supervisor);
-    assert_int_equal(event.status, 5);
-    tc_supervisor_stop(supervisor);
 }
 
 static void test_pause_and_resume(void **state)
@@ -357,7 +342,6 @@ int main(void)
         cmocka_unit_test(test_an_unknown_node_is_an_error),
         cmocka_unit_test(test_an_exit_is_reported_when_the_whole_group_has_ended),
         cmocka_unit_test(test_kill_and_restart),
-        cmocka_unit_test(test_terminate),
         cmocka_unit_test(test_pause_and_resume),
         cmocka_unit_test(test_wipe),
         cmocka_unit_test(test_no_grandchild_survives),
