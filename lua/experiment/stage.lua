@@ -45,6 +45,7 @@ local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 ---@field private rival? turncoat.Message the traitor's proposal in place of the slot's
 ---@field private split? experiment.Split
 ---@field private rules experiment.Rule[]
+---@field private is_lie table<string, boolean> by the text of a message, where replicas gossip
 ---@field private busy_until number when the last timer of the disturbance expires
 ---@field private silent_from? number from then on the traitor sends no step, until the next decision
 ---@field private is_last_word? fun(m: turncoat.Message): any the traitor's messages that still pass
@@ -90,7 +91,7 @@ function Stage.new(cell, state, history, traitor)
   local subject = state.lagging or state.holder
   self.subject = subject ~= traitor and subject or correct[c:random(cell.name, #correct)]
   self.phase, self.source_count, self.lie_count, self.rules, self.busy_until = "staging", 0, 0, {}, c.now
-  self.variant_counts, self.timer_count, self.brinks = {}, 0, {}
+  self.variant_counts, self.timer_count, self.brinks, self.is_lie = {}, 0, {}, {}
   self.first_front, self.crashes = states.find_front(c), count_crashes(c, traitor)
   self.front = self.first_front
   self.split = cell.moment and cell.moment.begin and cell.moment.begin(self)
@@ -270,7 +271,12 @@ function Stage:tell_lies(m)
   if m.kind == "propose" and self:is_silent(m.from) then return nil end -- another valid proposal would help, too
   if m.to == self.traitor or m.from ~= self.traitor and moment.replaces then return nil end
   if self.c:is_answer(m) and not moment.replaces then return nil end
+  local text = self.c.gossips and m.decoded and m:text()
+  if text and self.is_lie[text] then return nil end -- a replica passes it on, and lies of lies would never end
   local lies = self:make_lies(m, m.from == self.traitor)
+  for _, lie in ipairs(text and lies or {}) do
+    self.is_lie[lie:text()] = lie:text() ~= text
+  end
   return lies[1] and moment.deliver(self, m, lies)
 end
 
