@@ -204,7 +204,8 @@ static void observe_sent(struct tc_standing *s, const struct tc_message *m, uint
     if (m->statement_count == 0 || (st->signer != m->from && st->signer != TC_NODE_NONE))
         return;
     struct tc_latest *latest = &r->latest[st->type];
-    const int order = latest->times == 0 ? 1 : compare_places(s, st, latest);
+    const int place = latest->times == 0 ? 1 : compare_places(s, st, latest);
+    const int order = place < 0 && latest->last_ns < r->restart_ns ? 1 : place; /* it may have forgotten its view */
     if (order > 0)
         *latest = (struct tc_latest){.view = st->view,
                                      .sequence = st->sequence,

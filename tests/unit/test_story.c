@@ -162,6 +162,21 @@ static void a_restart_loses_what_was_delivered(void **state)
         strstr(lacks(3), "a quorum of view-change for view 1: it has a message from replica 3, and needs 3"));
 }
 
+static void what_a_restarted_replica_sends_replaces_its_later_views(void **state)
+{
+    decide(1, ALL);
+    spread(make("view-change", 5, 0, 0), 8, ALL, ALL);
+    tc_standing_observe(
+        standing, &(struct tc_observation){.kind = TC_OBS_NODE_UP, .time_ns = SECOND, .node = 3, .incarnation = 2});
+    now_ns = 2 * SECOND;
+    spread(make("view-change", 2, 0, 0), 8, ALL, ALL);
+    json_auto_t *halt = tc_standing_describe(standing, 3 * SECOND);
+    char *text = json_dumps(halt, 0);
+    assert_non_null(strstr(text, "view-change for view 2, once, at 2.00 s"));
+    assert_null(strstr(text, "view-change for view 5, once"));
+    free(text);
+}
+
 static void a_flood_of_views_does_not_displace_the_present_one(void **state)
 {
     decide(1, ALL);
@@ -277,6 +292,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_is_lacked_follows_what_is_delivered, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_stuck_replica_keeps_its_place_however_far_the_others_go, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_restart_loses_what_was_delivered, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(what_a_restarted_replica_sends_replaces_its_later_views, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_flood_of_views_does_not_displace_the_present_one, set_up, tear_down),
         cmocka_unit_test_setup_teardown(any_order_can_be_described, set_up, tear_down),
         cmocka_unit_test(few_faults_are_each_told_and_stay_text),
