@@ -95,7 +95,6 @@ return attack "ffg-bouncing" {
   end,
 
   on_end = function(c)
-    c:resume(c.traitors[1])
     c:note(("in %d epochs the last voters moved to the other fork"):format(c.state.bounces))
   end,
 }

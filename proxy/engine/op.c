@@ -120,11 +120,9 @@ static uint32_t cut_pairs(struct tc_engine *e)
 
 static void cut_links(struct tc_engine *e, const struct tc_op *op)
 {
-    struct tc_decision d = start_decision(e, op);
+    struct tc_decision d = op->verb == TC_PARTITION ? tc_engine_decide(e, op->verb, NULL) : start_decision(e, op);
     uint32_t n = e->config.env.cluster ? e->config.env.cluster->n : 0;
     if (op->verb == TC_PARTITION) {
-        d.from = TC_NODE_NONE;
-        d.to = TC_NODE_NONE;
         uint32_t blocks = op->block_count < 8 ? op->block_count : 8;
         d.count = blocks ? tc_links_partition(&e->cut, op->blocks, blocks, n) : 0;
     } else if (op->verb == TC_OUTAGE) {

@@ -19,6 +19,7 @@
 #include "snapshot.h"
 
 #include <assert.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define SHUFFLE      64  /* a thread may be overtaken by so many later ones of its node */
@@ -104,11 +105,6 @@ void tc_warp_note_activity(struct tc_warp_thread *t)
         disk->active_ns = tc_warp.now_ns;
 }
 
-static int64_t get_later_ns(int64_t a_ns, int64_t b_ns)
-{
-    return a_ns > b_ns ? a_ns : b_ns;
-}
-
 static int64_t get_turn_ns(void)
 {
     return (int64_t)tc_warp.shared->record.turn_ns;
@@ -144,13 +140,13 @@ void tc_warp_charge_write(const struct tc_warp_node *node)
         return;
     const int64_t cost_ns = REQUEST_NS / 16 + (charged_turn == tc_warp.shared->record.turns ? 0 : REQUEST_NS);
     const bool is_spent = clients_paid_until_ns >= tc_warp.now_ns + CLIENT_BURST_NS;
-    clients_paid_until_ns = get_later_ns(clients_paid_until_ns, tc_warp.now_ns) + cost_ns * (is_spent ? 4 : 1);
+    clients_paid_until_ns = MAX(clients_paid_until_ns, tc_warp.now_ns) + cost_ns * (is_spent ? 4 : 1);
     charged_turn = tc_warp.shared->record.turns;
 }
 
 void tc_warp_charge_computing(struct tc_warp_node *node, int64_t ns)
 {
-    node->paid_until_ns = get_later_ns(node->paid_until_ns, tc_warp.now_ns + BURST_NS) + ns;
+    node->paid_until_ns = MAX(node->paid_until_ns, tc_warp.now_ns + BURST_NS) + ns;
 }
 
 /* ---- the choice ---- */
@@ -176,8 +172,8 @@ static int64_t draw_turn_end_ns(struct tc_warp_node *node, int64_t usual_ns)
     if (random % STALL_ONE_IN == 0)
         cost_ns *= 1 + (int64_t)((random >> 16) % STALL_TURNS);
     const int64_t end_ns = tc_warp.now_ns + cost_ns + (int64_t)node->machine.turn_ns;
-    return get_later_ns(get_later_ns(end_ns, node->paid_until_ns - BURST_NS),
-                        is_client(node) ? clients_paid_until_ns - CLIENT_BURST_NS : 0);
+    const int64_t paid_ns = MAX(end_ns, node->paid_until_ns - BURST_NS);
+    return is_client(node) ? MAX(paid_ns, clients_paid_until_ns - CLIENT_BURST_NS) : paid_ns;
 }
 
 static bool can_run(struct tc_warp_thread *t)
@@ -259,8 +255,8 @@ static void run_turn(struct tc_warp_thread *t, bool is_interrupted)
     node->turn_at_ns = node->handoffs ? tc_warp.now_ns + HANDOFF_NS + (int64_t)node->machine.turn_ns : NEVER;
     if (node->work == WORK_BEGUN)
         node->turn_at_ns = draw_turn_end_ns(node, get_turn_ns());
-    node->paid_until_ns = get_later_ns(node->paid_until_ns, tc_warp.now_ns) + (is_charged ? SUSTAINED_TURN_NS : 0) +
-                          calls * SUSTAINED_CALL_NS;
+    node->paid_until_ns =
+        MAX(node->paid_until_ns, tc_warp.now_ns) + (is_charged ? SUSTAINED_TURN_NS : 0) + calls * SUSTAINED_CALL_NS;
 }
 
 static void pass_point(void)
