@@ -98,8 +98,8 @@ static void take_triage(struct tc_campaign *campaign, const struct tc_batch_end 
 {
     json_t *finding = end->owner, *run = tc_probe_take(campaign, end);
     if (tc_json_has(run, "findings")) {
-        json_object_set(finding, "run", json_object_get(run, "run"));
-        json_object_set(finding, "attack_command", json_object_get(run, "attack_command"));
+        for (const char *const *key = (const char *[]){"run", "attack_command", "replica", NULL}; *key; key++)
+            json_object_set(finding, *key, json_object_get(run, *key));
     } else if (json_is_false(json_object_get(end->outcome, "repeated"))) {
         json_object_del(finding, "attack");
         json_object_del(finding, "attack_command");

@@ -80,7 +80,7 @@ json_t *tc_map_list_kept(const json_t *cells);
  * the type. The first one makes the first stage of the types in its hints, or else a survey, and gives the `reports` by
  * type. The second makes the further stages of the type in its hints, or asks its one cell, and closes the type. */
 tc_work_fn tc_map_ask_scene, tc_map_ask_type;
-/* Its attack has a finding as its only part. A run that shows it has `run` and `attack_command`. */
+/* Its attack has a finding as its only part. A run that shows it has `run`, `attack_command` and `replica`. */
 extern const struct tc_attack_kind tc_map_finding_kind;
 /* The name of the next run of the batch with this key. */
 void tc_map_name_run(const char *key, const json_t *outcome, char name[static TC_NAME_MAX]);

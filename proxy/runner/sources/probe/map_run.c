@@ -326,6 +326,7 @@ static json_t *run_attempt(const struct tc_attempt *attempt, struct tc_error *er
         tc_probe_end_run(a.job, a.run, has_shown);
     tc_json_set_text(a.outcome, "run", has_shown ? a.run : NULL);
     json_object_set(a.outcome, "attack_command", json_object_get(finding, "attack_command"));
+    json_object_set(a.outcome, "replica", json_object_get(report, "replica"));
     json_object_del(a.outcome, "types"); /* the rounds do not wait for a triage */
     return tc_probe_end_attempt(attempt, a.outcome, has_shown, err);
 }
