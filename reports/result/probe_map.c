@@ -12,7 +12,7 @@ enum topic { NEW, STRICTER, GONE, WAIVED, BEYOND_F, UNREACHED, SILENT, TOPICS };
 
 static const char *const topics[TOPICS] = {
     [NEW] = "The recorded reactions lack these fields, which 'turncoat probe --update' adds: ",
-    [STRICTER] = "The replicas now check these more strictly, which 'turncoat probe --update' records: ",
+    [STRICTER] = "One run saw a stricter check of these fields. After a fix, run 'turncoat probe --update': ",
     [GONE] = "No longer in the messages: ",
     [WAIVED] = "Found, but waived: ",
     [BEYOND_F] = "Not counted, because turncoat used the keys of too many replicas: ",
