@@ -44,7 +44,6 @@ return attack "poison-state" {
   end,
 
   on_end = function(c)
-    c:heal()
     c:note(("%d false states were sent"):format(c.state.lies))
   end,
 }

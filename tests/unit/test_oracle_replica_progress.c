@@ -261,7 +261,7 @@ static int decode_with_epochs(const struct tc_protocol *self, struct tc_slice fr
                               struct tc_message *m)
 {
     const int status = toy_protocol.decode(self, frame, arena, m);
-    struct tc_statement *vote = (struct tc_statement *)m->statements;
+    struct tc_statement *vote = m->statements;
     vote->has_epoch = true;
     vote->epoch = vote->sequence / 10;
     vote->view = vote->sequence % 10;
