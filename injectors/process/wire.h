@@ -8,13 +8,7 @@
 #define TC_PROCESS_ARGS_MAX        2048         /* of all commands of a node */
 #define TC_PROCESS_ENVIRONMENT_MAX 1024
 
-enum tc_process_op {
-    TC_PROCESS_SPAWN,
-    TC_PROCESS_ACT,
-    TC_PROCESS_SCRATCH,
-    TC_PROCESS_DISK,
-    TC_PROCESS_ECHO
-};
+enum tc_process_op { TC_PROCESS_SPAWN, TC_PROCESS_ACT, TC_PROCESS_SCRATCH, TC_PROCESS_DISK, TC_PROCESS_ECHO };
 
 /* Descriptors that may be attached to a SPAWN, in this order: the listening socket, the network namespace, and the
  * three of a tc_process_files. */
