@@ -12,6 +12,7 @@
 
 #define CLOSED_FD    INT_MAX /* poll answers POLLNVAL */
 #define THREAD_PIDFD O_EXCL
+#define LOOKS_MAX    16 /* at a descriptor cost about as much as putting it into an epoll set */
 
 static struct pollfd all[WATCHES_MAX]; /* also a thread's own array, while its call is read */
 static uint32_t watch_total;
@@ -65,7 +66,7 @@ void tc_warp_close_watches(struct tc_warp_thread *t)
     for (uint32_t i = 0; i < t->watch_count; i++)
         close(t->watches[i].fd);
     watch_total -= t->watch_count;
-    t->watch_count = 0;
+    t->watch_count = t->first_watch = t->looks = 0;
     t->is_ready = false;
 }
 
@@ -75,12 +76,32 @@ static bool is_watched(const struct tc_warp_thread *t)
     return t->watch_count > 0 && !t->is_signalled && !t->process->is_paused;
 }
 
+/* From now on one epoll set stands for all of the thread's watches, so idle ones cost nothing. A set refuses some
+ * descriptors, such as regular files. Most of those are always ready, and end the wait soon. */
+static void fold_watches(struct tc_warp_thread *t)
+{
+    const int set = epoll_create1(EPOLL_CLOEXEC);
+    bool has_all = set >= 0 && watch_total < WATCHES_MAX;
+    for (const struct pollfd *watch = t->watches; has_all && watch < t->watches + t->watch_count; watch++)
+        has_all = !epoll_ctl(set, EPOLL_CTL_ADD, watch->fd, &(struct epoll_event){.events = (uint16_t)watch->events});
+    if (!has_all) {
+        close(set);
+        return;
+    }
+    t->first_watch = t->watch_count;
+    tc_warp_add_watch(t, set, POLLIN);
+}
+
 void tc_warp_poll_watches(void)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < tc_warp.thread_count; i++)
-        for (uint32_t k = 0; k < tc_warp.threads[i]->watch_count && is_watched(tc_warp.threads[i]); k++)
-            all[count++] = tc_warp.threads[i]->watches[k];
+    for (uint32_t i = 0; i < tc_warp.thread_count; i++) {
+        struct tc_warp_thread *t = tc_warp.threads[i];
+        if (is_watched(t) && t->watch_count - t->first_watch > 1 && ++t->looks == LOOKS_MAX)
+            fold_watches(t);
+        for (uint32_t k = t->first_watch; k < t->watch_count && is_watched(t); k++)
+            all[count++] = t->watches[k];
+    }
     while (poll(all, count, 0) < 0)
         if (errno != EINTR)
             tc_warp_fail(TC_EIO, "virtual time: poll: %s", strerror(errno));
@@ -88,7 +109,7 @@ void tc_warp_poll_watches(void)
     for (uint32_t i = 0; i < tc_warp.thread_count; i++) {
         struct tc_warp_thread *t = tc_warp.threads[i];
         t->is_ready = false;
-        for (uint32_t k = 0; k < t->watch_count && is_watched(t); k++)
+        for (uint32_t k = t->first_watch; k < t->watch_count && is_watched(t); k++)
             t->is_ready |= all[count++].revents != 0;
     }
 }
