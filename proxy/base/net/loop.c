@@ -18,7 +18,7 @@
 
 struct tc_loop {
     int epoll_fd, timer_fd, signal_fd;
-    bool stopped;
+    bool stopped, passes_deadlines;
     uint64_t now_ns;
     uint64_t deadline_ns, early_ns;
     uint64_t armed_ns; /* when the timerfd fires; TC_NEVER_NS if it is not armed */
@@ -174,6 +174,11 @@ void tc_loop_set_deadline(struct tc_loop *loop, uint64_t at_ns, uint64_t early_n
     loop->early_ns = early_ns;
 }
 
+void tc_loop_pass_deadlines(struct tc_loop *loop)
+{
+    loop->passes_deadlines = true;
+}
+
 static void read_signal(void *self, uint32_t events)
 {
     struct tc_loop *loop = self;
@@ -232,7 +237,7 @@ static int choose_timeout(struct tc_loop *loop, int *timeout_ms)
         *timeout_ms = 0;
         return 0;
     }
-    return arm_timer(loop, loop->deadline_ns - loop->early_ns);
+    return loop->passes_deadlines ? 0 : arm_timer(loop, loop->deadline_ns - loop->early_ns);
 }
 
 static void deliver_deadline(struct tc_loop *loop)
@@ -269,7 +274,8 @@ static void deliver_events(struct tc_loop *loop, int count)
 /* epoll_wait without the C library's cancellation point, which takes time once the process has threads. */
 static int wait_for_events(struct tc_loop *loop, int timeout_ms)
 {
-    return (int)syscall(SYS_epoll_pwait, loop->epoll_fd, loop->batch, BATCH_MAX, timeout_ms, NULL, (size_t)0);
+    const uint64_t deadline = loop->passes_deadlines ? TC_LOOP_DEADLINE_MARK | loop->deadline_ns : 0;
+    return (int)syscall(SYS_epoll_pwait, loop->epoll_fd, loop->batch, BATCH_MAX, timeout_ms, NULL, deadline);
 }
 
 static int run_turn(struct tc_loop *loop, uint64_t wait_max_ns)

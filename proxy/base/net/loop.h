@@ -14,6 +14,9 @@
  * µs late on an idle machine. */
 #define TC_LOOP_EARLY_NS UINT64_C(150000)
 
+/* Marks the deadline that tc_loop_pass_deadlines puts into the last argument of epoll_pwait. */
+#define TC_LOOP_DEADLINE_MARK (UINT64_C(1) << 63)
+
 struct tc_loop;
 
 /* One watched descriptor. The caller's memory, which must not move while the watch is added; set by tc_loop_add. */
@@ -57,6 +60,10 @@ void tc_loop_on_deadline(struct tc_loop *loop, void (*due)(void *self), void *se
  * until it is due (TC_LOOP_EARLY_NS), 0 for a deadline where a few hundred microseconds do not matter. Cheap: the
  * timerfd is armed only before the loop sleeps, and only if it would fire too late otherwise. */
 void tc_loop_set_deadline(struct tc_loop *loop, uint64_t at_ns, uint64_t early_ns);
+
+/* For the host of a run in virtual time, where arming a timerfd costs as much as a wait. From now on each wait names
+ * its deadline in an argument that the kernel ignores, and the scheduler ends it then. */
+void tc_loop_pass_deadlines(struct tc_loop *loop);
 
 /* Sets a function that is called at the end of every turn, after its events and its deadline; NULL: none. For work that
  * is needed once a turn, such as one fdatasync for all writes of the turn. */

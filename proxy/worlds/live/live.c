@@ -151,6 +151,8 @@ static int create_loop(struct tc_live *live, struct tc_error *err)
         return err ? err->code : TC_EIO;
     live->epoch_ns = tc_loop_now_ns(live->loop);
     tc_loop_on_deadline(live->loop, handle_deadline, live);
+    if (live->config.is_clock_exact)
+        tc_loop_pass_deadlines(live->loop);
     if (tc_loop_signals(live->loop, signals, sizeof signals / sizeof *signals, handle_signal, live))
         return tc_error_set(err, TC_EIO, "cannot handle signals");
     return 0;

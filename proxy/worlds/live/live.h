@@ -136,7 +136,7 @@ struct tc_live_config {
     struct tc_supervisor *supervisor;    /* NULL: turncoat did not start the nodes */
     struct tc_live_running running;      /* then: their relays */
     const struct tc_machines *machines;  /* of the nodes; NULL: they cannot be changed */
-    bool is_clock_exact;                 /* timers are never late, so no deadline is polled for */
+    bool is_clock_exact;                 /* in virtual time: timers are never late, so none is polled for */
     bool is_brief;                       /* a phase needs one decision, and ports are surveyed seldom */
     bool counts_no_sleeps;               /* no timer of the replicas works by counting shorter sleeps */
     const char *log_paths[TC_NODES_MAX]; /* logs of external nodes, files or FIFOs with JSON lines; NULL: none */

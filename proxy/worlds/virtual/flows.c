@@ -37,6 +37,7 @@ struct flow {
     uint64_t acknowledged;
     pid_t pid; /* the last writer, */
     int fd;    /* and its descriptor */
+    uint16_t node;
     uint8_t family;
     bool is_full, is_late;
 };
@@ -51,6 +52,7 @@ static struct flow flows[FLOWS_MAX];
 static size_t flow_count;
 static int spaces[NAMESPACES_MAX]; /* sock_diag sockets */
 static size_t space_count;
+static size_t last_spaces[NODE_HOST + 1][2]; /* as `spaces` of each node's latest flow, where its next search begins */
 
 void tc_warp_follow_namespace(void)
 {
@@ -90,6 +92,8 @@ void tc_warp_follow(const struct tc_warp_thread *t, int copy, const void *peer)
     if (at == FLOWS_MAX)
         tc_warp_fail(TC_ELIMIT, "virtual time can follow %d connections with bytes under way", FLOWS_MAX);
     memcpy(flow.program, t->process->name, sizeof flow.program);
+    flow.node = t->process->node->id;
+    memcpy(flow.spaces, last_spaces[flow.node], sizeof flow.spaces);
     if (at == flow_count)
         flows[flow_count++] = flow;
     flows[at].timeout_ns = tc_warp_read_user_timeout_ns(copy);
@@ -130,8 +134,10 @@ static bool find_end(struct flow *flow, bool is_peer, struct end *end)
         memcpy(id.idiag_dst, flow->id.idiag_src, sizeof id.idiag_dst);
     }
     for (size_t tries = 0, *at = &flow->spaces[is_peer]; tries < space_count; tries++, *at = (*at + 1) % space_count)
-        if (look_up(spaces[*at], flow->family, &id, end))
+        if (look_up(spaces[*at], flow->family, &id, end)) {
+            last_spaces[flow->node][is_peer] = *at;
             return true;
+        }
     return false;
 }
 

@@ -2,11 +2,13 @@
  * block. */
 #include "internal.h"
 #include "proxy/base/array.h"
+#include "proxy/base/net/loop.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -150,6 +152,14 @@ static enum tc_warp_next wait_for_any(struct tc_warp_thread *t, bool (*watch)(st
     return GO_ON;
 }
 
+/* TC_NEVER_NS without the mark is NEVER. */
+static bool watch_loop(struct tc_warp_thread *t)
+{
+    t->deadline.at_ns = MIN(t->deadline.at_ns, (int64_t)(t->args[5] & ~TC_LOOP_DEADLINE_MARK));
+    tc_warp_add_watch(t, tc_warp_borrow(t->process, (int)t->args[0]), POLLIN);
+    return true;
+}
+
 static bool watch_epoll(struct tc_warp_thread *t)
 {
     static int stranger = -1; /* it is in no set, which only a set says with ENOENT */
@@ -222,8 +232,9 @@ void tc_warp_time_out(struct tc_warp_thread *t)
 
 enum tc_warp_next tc_warp_on_epoll(struct tc_warp_thread *t)
 {
+    const bool is_own_loop = tc_warp_is_host(t) && t->call->mask && t->args[5] & TC_LOOP_DEADLINE_MARK;
     t->process->refused = NULL; /* libuv and others try io_uring, and fall back on this */
-    return wait_for_any(t, watch_epoll);
+    return wait_for_any(t, is_own_loop ? watch_loop : watch_epoll);
 }
 
 enum tc_warp_next tc_warp_on_poll(struct tc_warp_thread *t)
