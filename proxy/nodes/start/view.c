@@ -169,13 +169,33 @@ static void copy_movable(const struct tc_commands *c, const struct tc_view *view
     }
 }
 
-/* The first `named` directories are those that the cluster file names. Only they are searched for files of other
- * users: the cluster file's own folder may be large, and `directory` is how a user avoids that search. */
+/* Lets an ordinary user write the files of others: all in `home` and `data`, and the nearest ones in `directory`, which
+ * is the first of the directories. That is often a whole project. */
+static int adopt_files(const struct tc_view *view, char (*directories)[TC_PATH_MAX], size_t count, struct tc_error *err)
+{
+    char changes[TC_PATH_MAX];
+    int status = 0;
+    for (size_t i = count; status == 0 && i-- > 0;) {
+        if (i > 0 && is_nested(directories + 1, count - 1, i - 1))
+            continue;
+        status = find_changes(view->changed, view->changed_count, directories[i], changes, err);
+        assert(status != 0);
+        if (status > 0)
+            status = tc_files_make_path(changes, err);
+        if (status == 0 && i > 0)
+            status = tc_adopt_files(directories[i], changes, ADOPTED_BYTES, err);
+        else if (status == 0)
+            tc_adopt_nearest(directories[i], changes, ADOPTED_BYTES);
+    }
+    return status;
+}
+
+/* The first `named` directories are the process's `directory`, `home` and `data`. */
 static int add_changed(struct tc_commands *c, size_t index, char (*directories)[TC_PATH_MAX], size_t named,
                        struct tc_error *err)
 {
     struct tc_view *view = c->views[index];
-    char owner[24], changes[TC_PATH_MAX];
+    char owner[24];
     const size_t count = named + find_own_folder(c, directories[named]);
     snprintf(owner, sizeof owner, "%zu", index);
     int status = list_changed(c, owner, directories, count, view->changed, &view->changed_count, err);
@@ -184,16 +204,8 @@ static int add_changed(struct tc_commands *c, size_t index, char (*directories)[
             view->changed[i].is_named |= strcmp(view->changed[i].at, directories[k]) == 0;
         status = make_shared_parents(c, view->changed[i].at, err);
     }
-    for (size_t i = 0; status >= 0 && geteuid() != 0 && i < named; i++) {
-        if (is_nested(directories, named, i))
-            continue;
-        status = find_changes(view->changed, view->changed_count, directories[i], changes, err);
-        assert(status != 0);
-        if (status > 0)
-            status = tc_files_make_path(changes, err);
-        if (status == 0)
-            status = tc_adopt_files(directories[i], changes, ADOPTED_BYTES, err);
-    }
+    if (status >= 0 && geteuid() != 0)
+        status = adopt_files(view, directories, named, err);
     if (status >= 0 && geteuid() != 0)
         copy_movable(c, view, directories, named, count);
     return status;
