@@ -21,7 +21,8 @@ static bool is_suggested(const struct tc_source *source, unsigned action)
     case TC_PAUSE:
         return tc_source_calls(source, name) || tc_source_uses(source, "pause_for");
     case TC_USE_SIGN:
-        return tc_source_uses(source, name) || tc_source_calls(source, "with_signers") ||
+        return tc_source_uses(source, name) || tc_source_calls_on(source, "c", "forge") ||
+               tc_source_calls_on(source, "c", "equivocate") || tc_source_calls(source, "with_signers") ||
                tc_source_calls(source, "with_statements") || tc_source_calls(source, "with_certificate");
     case TC_USE_BUILD:
         return tc_source_calls(source, name) || tc_source_calls(source, "certificate");
