@@ -53,7 +53,8 @@ void tc_powers_read(struct tc_reader *r, int table, struct tc_cluster_spec *spec
     const size_t count = lua_rawlen(r->L, -1);
     uint64_t sum = 0;
     if (count != cluster->n && count != tc_cluster_voters(cluster))
-        tc_read_fail(r, "powers", "powers: expected one for each of %u replicas, found %zu", cluster->n, count);
+        tc_read_fail(r, "powers", "powers: expected one for each of %u replicas, found %zu%s", cluster->n, count,
+                     spec->sets_powers ? ". Give their number with --set n=N, and not with -n" : "");
     for (size_t i = 1; i <= count && !r->code; i++) {
         int is_integer;
         lua_rawgeti(r->L, -1, (lua_Integer)i);
