@@ -215,6 +215,19 @@ local function describe_answer(answer, details)
   return report, table.concat(lines, "\n")
 end
 
+local IS_RESPECT = { value = true, view = true, sequence = true, epoch = true, slot = true, type = true, moment = true }
+
+---Accepted questions with the same check become one entry of a gate (reports/findings/groups.c).
+---@param q table a question, as its probe lists it
+---@return string check what a replica must look at to refuse its message
+local function name_check(q)
+  local differs = type(q.differs) == "table" and q.differs or {}
+  if differs[1] == "signature" or differs[2] == "signature" or q.name:find "bad%-signature$" then return "signature" end
+  if IS_RESPECT[differs[1] or ""] then return differs[1] end
+  local prefix = tostring(q.series) .. "-"
+  return clean_name(q.name:sub(1, #prefix) == prefix and q.name:sub(#prefix + 1) or q.name)
+end
+
 local function report_answer(c, q, answer, details)
   local is_finding = answer == "accepted" or answer == "stuck"
   local mark = is_finding and c:unconfirmed() and c:unconfirmed(table.unpack(q.given.roles or {}))
@@ -223,6 +236,7 @@ local function report_answer(c, q, answer, details)
     answer, details.reason = "inconclusive", "description"
   end
   local report, note = describe_answer(answer, details)
+  report.check = answer == "accepted" and name_check(q.given) or nil
   if answer == "accepted" and type(q.given.advice) == "string" then
     report.advice = repair_utf8(format_line(q.given.advice))
   end

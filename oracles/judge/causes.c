@@ -10,6 +10,8 @@
 
 #include "internal.h"
 
+#define SAME_MOMENT_NS UINT64_C(1000000)
+
 static bool is_of(const struct tc_finding *f, const char *oracle)
 {
     return strcmp(f->oracle, oracle) == 0;
@@ -77,6 +79,25 @@ static bool explains(const struct tc_finding *earlier, const struct tc_finding *
     return is_wrong_history(earlier) && is_wrong_history(f);
 }
 
+/* A script sees a message when the oracles do. A halt is at the next sequence number to decide, or at the one after
+ * the last that some replica has decided. A crash has its own place in the code. */
+static bool leads_to(const struct tc_finding *earlier, const struct tc_finding *f)
+{
+    const bool is_wrong_step = is_misconduct(earlier) || is_of(earlier, "certificate-validity");
+    if (!is_wrong_step || earlier->group != f->group || earlier->is_unprovoked != f->is_unprovoked ||
+        tc_finding_has_same_identity(earlier, f))
+        return false;
+    if (is_of(f, "checks"))
+        return f->time_ns - earlier->time_ns <= SAME_MOMENT_NS;
+    if (tc_halt_is_of_cluster(f))
+        return earlier->has_sequence ? earlier->sequence + 1 >= f->undecided : earlier->undecided == f->undecided;
+    const bool has_sequences = earlier->has_sequence && f->has_sequence;
+    if (f->property != TC_SAFETY || is_of(f, "crashes") ||
+        !(has_sequences ? earlier->sequence == f->sequence : is_same_slot(earlier, f)))
+        return false;
+    return !is_misconduct(f) || tc_nodeset_equal(&earlier->suspects, &f->suspects);
+}
+
 /* A panic that a node's log shows is reported again when its process ends, and then with its place. */
 static bool is_reported_again(const struct tc_finding *f, const struct tc_finding *end)
 {
@@ -126,8 +147,13 @@ static void choose_causes(const struct tc_judge *judge, const struct candidates 
             is_explained = explains_at_any_time(all->items[k], f) || (k < i && explains(all->items[k], f));
         if (is_of(f, "crashes"))
             tc_nodeset_union(&crashed, &f->suspects);
-        if (!is_explained)
-            out->items[out->count++] = f;
+        if (is_explained)
+            continue;
+        size_t first = 0;
+        while (first < i && !leads_to(all->items[first], f))
+            first++;
+        out->follows[out->count] = first < i ? all->items[first] : NULL;
+        out->items[out->count++] = f;
     }
 }
 

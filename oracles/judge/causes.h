@@ -11,6 +11,8 @@
  * from the judge. */
 struct tc_causes {
     const struct tc_finding *items[TC_CAUSES_MAX];
+    /* For each, the first broken rule of the same slot that came before it and may be the same bug; NULL: none. */
+    const struct tc_finding *follows[TC_CAUSES_MAX];
     uint32_t count;
 };
 

@@ -130,6 +130,9 @@ static void merge_entry(struct tc_found *entry, struct tc_found *found)
         *found = earlier;
     }
     add_cases(entry, found->cases);
+    entry->came_alone |= found->came_alone || (entry->follows.len == 0) != (found->follows.len == 0);
+    if (entry->follows.len == 0)
+        tc_buf_add(&entry->follows, tc_buf_get(&found->follows));
     entry->mixes |= found->mixes;
     tc_found_free(found);
 }
@@ -236,6 +239,8 @@ json_t *tc_found_write(const struct tc_found_list *list)
             tc_json_set(object, "traitors", json_integer(found->traitors));
         if (found->is_short)
             tc_json_set(object, "is_short", json_true());
+        if (found->came_alone)
+            tc_json_set(object, "came_alone", json_true());
         tc_json_set(object, "preceded_by", tc_found_write_mixes(found->mixes));
         tc_json_set(object, "cases", found->cases ? json_copy(found->cases) : json_array());
         tc_json_set_text(object, "age", age_names[found->age]);
@@ -261,6 +266,7 @@ void tc_found_read(const json_t *array, struct tc_found_list *list)
             .age = (enum tc_age)find_word(tc_json_string(object, "age"), age_names, TC_AGE_COUNT),
             .mixes = tc_found_read_mixes(object),
             .is_short = tc_json_true(object, "is_short"),
+            .came_alone = tc_json_true(object, "came_alone"),
             .has_traitors = tc_json_has(object, "traitors"),
             .traitors = (uint32_t)tc_json_integer(object, "traitors"),
             .rate = read_rate(json_object_get(object, "rate")),

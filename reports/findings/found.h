@@ -60,6 +60,13 @@ struct tc_rate {
     X(logged)     /* warnings that healthy runs lack, with "\n" between them */                                        \
     X(repeat)     /* the command line of its shortest attack, whose result has the same id */                          \
     X(directory)  /* of a run that shows it, from the current directory */                                             \
+    X(follows)    /* the id of a broken rule that came before it in the same slot of a run */                          \
+    X(lacks)      /* for an accepted message: the check that would have refused it, such as "votes value" */           \
+    X(led_to)     /* likewise: the id of what an oracle then found */                                                  \
+    X(group)      /* in a gate: the name of the entry that it belongs to (groups.h) */                                 \
+    X(first_step) /* of a group's head: sentences about the first wrong step, if that is another member */             \
+    X(shortest)   /* likewise: the command line that shows only that step */                                           \
+    X(includes)   /* likewise: the other members, with "\n" between them */                                            \
     X(name)       /* in a gate: that of its file without ".lua", which --accept takes */                               \
     X(file)       /* in a gate: its committed file, or else the one that --accept would copy */                        \
     X(status)     /* in a gate: a clause that explains its state, such as "until 2027-03-01" */                        \
@@ -76,6 +83,7 @@ struct tc_found {
     bool has_traitors;        /* their number is known */
     uint32_t traitors;        /* that suffice; 0: network faults and crashes do */
     bool is_short;            /* `repeat` has no fault that the finding does not need */
+    bool came_alone;          /* it `follows` a rule in some of its runs only */
     json_t *cases;            /* in a gate: a list with the names of the cases that showed it; owned; may be NULL */
     enum tc_age age;          /* in a gate */
     struct tc_rate rate;      /* in a gate: of this build */

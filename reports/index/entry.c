@@ -1,5 +1,6 @@
 #include "entry.h"
 
+#include "reports/findings/groups.h"
 #include "reports/page/blocks.h"
 #include "reports/page/found_show.h"
 
@@ -102,7 +103,7 @@ static void set_gate_text(json_t *entry, const json_t *result)
     TC_AUTO(tc_found_list) list = {0};
     size_t failed = 0;
     tc_found_read(json_object_get(result, "findings"), &list);
-    tc_json_set(entry, "findings", json_integer(list.count));
+    tc_json_set(entry, "findings", json_integer(tc_found_count_entries(&list)));
     const char *first = tc_json_string(json_array_get(cases, 0), "name");
     if (json_array_size(cases) == 1 && strncmp(first, TC_FOUND_CASE, strlen(TC_FOUND_CASE)) == 0)
         tc_json_set(entry, "single", json_true());

@@ -63,6 +63,7 @@ void tc_found_describe(const json_t *result, const json_t *finding, struct tc_fo
     tc_names_apply(tc_names_of(result), tc_buf_get(&summary.headline), &found->headline);
     tc_names_apply(tc_names_of(result), tc_buf_get(&summary.happened), &found->happened);
     tc_buf_add(&found->check, tc_buf_get(&summary.check));
+    tc_buf_add(&found->follows, tc_json_string(finding, "follows"));
     tc_buf_add(&found->last_words, tc_json_string(finding, "last_words"));
 }
 

@@ -3,6 +3,7 @@
 
 #include "reports/document/idioms.h"
 #include "reports/document/names.h"
+#include "reports/findings/groups.h"
 #include "summary.h"
 
 #include <ctype.h>
@@ -50,7 +51,7 @@ void tc_found_count(const struct tc_found_list *list, struct tc_buf *out)
 {
     uint32_t counts[TC_FOUND_STATE_COUNT] = {0};
     for (uint32_t i = 0; i < list->count; i++)
-        counts[list->items[i].state]++;
+        counts[list->items[i].state] += !tc_found_is_member(&list->items[i]);
     bool has_noun = list->count == 0 || !tc_found_fails(&list->items[0]);
     tc_buf_add(out, has_noun ? "no new finding" : "");
     for (enum tc_found_state state = 0; state < TC_FOUND_STATE_COUNT; state++) {
@@ -64,7 +65,7 @@ void tc_found_count(const struct tc_found_list *list, struct tc_buf *out)
     if (!tc_found_gravest(list))
         return;
     const char *subject = tc_found_fails(&list->items[list->count - 1]) ? "The gravest" : "The first";
-    add_gravest(&list->items[0], list->count == 1 ? "It" : subject, out);
+    add_gravest(&list->items[0], tc_found_count_entries(list) == 1 ? "It" : subject, out);
 }
 
 static void add_traitors(const struct tc_found *found, struct tc_buf *out)
@@ -113,13 +114,30 @@ static void add_rates(const struct tc_found *found, struct tc_buf *out)
 
 /* ---- facts ---- */
 
-enum fact { HAPPENED, LAST_WORDS, LOGGED, SEQUEL, CHECK, CASES, RATES, AGE, CAUSE, NAME, REPEAT, BISECT, FACT_COUNT };
+enum fact {
+    HAPPENED,
+    LAST_WORDS,
+    LOGGED,
+    SEQUEL,
+    FIRST_STEP,
+    CHECK,
+    INCLUDES,
+    CASES,
+    RATES,
+    AGE,
+    CAUSE,
+    NAME,
+    REPEAT,
+    SHORTEST,
+    BISECT,
+    FACT_COUNT
+};
 
 #define BIT(fact) (1u << (fact))
 #define ALL       (BIT(FACT_COUNT) - 1)
-#define SHORT     (BIT(LAST_WORDS) | BIT(AGE) | BIT(NAME) | BIT(REPEAT))
+#define SHORT     (BIT(LAST_WORDS) | BIT(FIRST_STEP) | BIT(INCLUDES) | BIT(AGE) | BIT(NAME) | BIT(REPEAT) | BIT(SHORTEST))
 
-/* Only the kind TC_DOC_TEXT is wrapped. The label of AGE is the age itself. */
+/* A terminal wraps TC_DOC_TEXT, and each line of a TC_DOC_SPAN. The label of AGE is the age itself. */
 static const struct {
     const char *label;
     enum tc_doc_kind kind;
@@ -128,23 +146,33 @@ static const struct {
     [LAST_WORDS] = {"last words", TC_DOC_CODE},
     [LOGGED] = {"only these runs logged", TC_DOC_CODE},
     [SEQUEL] = {"could follow", TC_DOC_TEXT},
+    [FIRST_STEP] = {"first mistake", TC_DOC_TEXT},
     [CHECK] = {"what to check", TC_DOC_TEXT},
+    [INCLUDES] = {"includes", TC_DOC_SPAN},
     [CASES] = {"cases", TC_DOC_TEXT},
     [RATES] = {"how often", TC_DOC_TEXT},
     [AGE] = {NULL, TC_DOC_TEXT},
     [CAUSE] = {"cause", TC_DOC_CODE},
     [NAME] = {"name", TC_DOC_CODE},
     [REPEAT] = {"repeat", TC_DOC_COMMAND},
+    [SHORTEST] = {"shortest", TC_DOC_COMMAND},
     [BISECT] = {"bisect", TC_DOC_COMMAND},
 };
 
 /* Adds the text of a fact, if the finding has it, and returns its label. */
 static const char *read_fact(const struct tc_found *found, enum fact fact, struct tc_buf *out)
 {
-    const struct tc_buf *const texts[FACT_COUNT] = {[HAPPENED] = &found->happened, [LAST_WORDS] = &found->last_words,
-                                                    [LOGGED] = &found->logged,     [CHECK] = &found->check,
-                                                    [CAUSE] = &found->id,          [NAME] = &found->name,
-                                                    [REPEAT] = &found->repeat,     [BISECT] = &found->bisect};
+    const struct tc_buf *const texts[FACT_COUNT] = {[HAPPENED] = &found->happened,
+                                                    [LAST_WORDS] = &found->last_words,
+                                                    [LOGGED] = &found->logged,
+                                                    [CHECK] = &found->check,
+                                                    [CAUSE] = &found->id,
+                                                    [NAME] = &found->name,
+                                                    [REPEAT] = &found->repeat,
+                                                    [BISECT] = &found->bisect,
+                                                    [FIRST_STEP] = &found->first_step,
+                                                    [INCLUDES] = &found->includes,
+                                                    [SHORTEST] = &found->shortest};
     const bool has_age = found->age != TC_AGE_UNTRIED;
     if (texts[fact])
         tc_buf_add(out, tc_buf_get(texts[fact]));
@@ -167,15 +195,17 @@ static void add_fact(struct tc_doc *pairs, const char *label, enum tc_doc_kind k
     tc_doc_format(tc_doc_only(tc_doc_title(pair), TC_PAGE | TC_MARKDOWN), "%c%s", toupper(*label), label + 1);
     if (strlen(label) >= pair->width)
         pair->width = (unsigned)strlen(label) + 1;
-    if (kind == TC_DOC_TEXT) {
+    if (kind == TC_DOC_TEXT || kind == TC_DOC_SPAN)
         tc_doc_wrap(terminal, text, TC_SUMMARY_COLUMNS - margin - pair->width - 1);
+    if (kind == TC_DOC_TEXT) {
         tc_doc_text(rich, text);
     } else if (kind == TC_DOC_COMMAND) {
         tc_doc_add(pair, TC_DOC_COMMAND, text);
     } else {
         for (size_t len; *text; text += len + (text[len] == '\n')) {
             len = strcspn(text, "\n");
-            tc_doc_addf(tc_doc_add(pair, TC_DOC_GROUP, NULL), TC_DOC_CODE, "%.*s", (int)len, text);
+            tc_doc_addf(tc_doc_add(kind == TC_DOC_SPAN ? rich : pair, TC_DOC_GROUP, NULL), kind, "%.*s", (int)len,
+                        text);
         }
     }
 }
@@ -289,11 +319,11 @@ static unsigned choose_facts(const struct rows *rows, uint32_t at)
     const struct tc_found *found = &rows->list->items[at];
     unsigned chosen = at == 0 && rows->view->has_states ? ALL & ~BIT(CAUSE) : SHORT;
     if (!tc_found_fails(found) || found->state == TC_FOUND_UNMARKED)
-        return 0;
+        return BIT(INCLUDES);
     if (found->state == TC_FOUND_INCONCLUSIVE)
         return BIT(REPEAT);
     if (at < DETAILED_MAX)
-        chosen |= BIT(LOGGED) | BIT(BISECT);
+        chosen |= BIT(LOGGED) | BIT(BISECT) | (found->includes.len > 0 ? BIT(CHECK) : 0);
     if (found->rate.shown < found->rate.runs)
         chosen |= BIT(RATES);
     if (at > 0 && found->harm != found[-1].harm && rows->view->has_states)
@@ -384,8 +414,12 @@ static void widen_column(unsigned *width, const char *word)
         *width = (unsigned)strlen(word) + 1;
 }
 
-void tc_found_show(struct tc_doc *parent, const struct tc_found_list *list, const struct tc_found_view *view)
+void tc_found_show(struct tc_doc *parent, const struct tc_found_list *findings, const struct tc_found_view *view)
 {
+    TC_AUTO(tc_found_list) entries = {0};
+    const struct tc_found_list *list = &entries;
+    tc_found_copy(findings, &entries);
+    tc_found_drop_members(&entries);
     struct tc_doc *all = tc_doc_styled(parent, TC_DOC_GROUP, "findings", NULL);
     struct rows rows = {.list = list, .view = view, .state_width = view->has_states ? 0 : TC_SUMMARY_LABEL_WIDTH};
     uint32_t end = view->is_first_told, tests = 0;

@@ -119,6 +119,10 @@ static void add_causes(json_t *list, const struct tc_causes *causes, bool is_wai
 {
     for (uint32_t i = 0; i < causes->count; i++) {
         json_t *finding = make_finding(NULL, causes->items[i]);
+        char id[TC_IDENTITY_MAX] = "";
+        if (causes->follows[i])
+            tc_finding_identify(causes->follows[i], id);
+        tc_json_set_text(finding, "follows", id);
         json_object_del(finding, "evidence");
         json_object_set_new(finding, "waived", json_boolean(is_waived));
         json_array_append_new(list, finding);

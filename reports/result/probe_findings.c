@@ -97,6 +97,18 @@ static enum tc_harm choose_harm(const json_t *item)
     return tc_item_kind(item) == TC_ITEM_QUESTION ? TC_HARM_HALT : tc_found_harm(item);
 }
 
+/* One function usually checks all signatures. Other checks belong to the step that their probe asks about. */
+static void add_check(const json_t *item, struct tc_found *found)
+{
+    const bool is_question = tc_item_kind(item) == TC_ITEM_QUESTION;
+    if (!tc_json_is(item, "answer", "accepted") || !tc_json_has(item, "check"))
+        return;
+    if (is_question && !tc_json_is(item, "check", "signature"))
+        tc_buf_format(&found->lacks, "%s ", tc_json_string(item, "probe"));
+    tc_buf_add(&found->lacks, tc_json_string(item, "check"));
+    tc_buf_add(&found->led_to, is_question ? tc_json_string(item, "id") : "");
+}
+
 /* One crash can be the answer to a question, or a finding beside it, and questions differ in their staging. Which of
  * them shows it depends on what is known, so all that a probe has provoked counts as the work of its traitor. */
 static void add_item(const json_t *result, const char *dir, const json_t *item, struct tc_found_list *list)
@@ -124,6 +136,8 @@ static void add_item(const json_t *result, const char *dir, const json_t *item, 
     tc_buf_add(&found.check, tc_buf_get(&summary.check));
     tc_buf_add(&found.oracle, is_violation ? tc_json_string(item, "oracle") : "");
     tc_buf_add(&found.rule, tc_json_string(item, is_violation ? rule : "name"));
+    tc_buf_add(&found.follows, tc_json_string(item, "follows"));
+    add_check(item, &found);
     tc_buf_add(&found.last_words, tc_json_string(item, "last_words"));
     tc_buf_add(&found.repeat, tc_json_string(item, "repeat"));
     if (tc_json_has(item, "run"))

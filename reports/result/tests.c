@@ -3,6 +3,7 @@
 #include "view.h"
 
 #include "reports/ci/ci.h"
+#include "reports/findings/groups.h"
 #include "reports/json_items.h"
 
 #include <assert.h>
@@ -301,5 +302,6 @@ void tc_rows_show_ci(const struct tc_view *view)
             warn_of_recorded_map(&ci, group);
     list_gaps(view->result, &ci.remarks);
     json_array_extend(ci.remarks, groups);
+    tc_found_drop_members(&ci.findings);
     tc_ci_write(&ci, view->kind->command, tc_json_string(view->result, "name"));
 }

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "reports/ci/ci_parts.h"
 #include "reports/document/write.h"
+#include "reports/findings/groups.h"
 #include "result_fixture.h"
 
 #include <limits.h>
@@ -203,6 +204,23 @@ static void quoted_logs_stay_text(void **state)
     assert_null(strstr(expect_text(JUNIT, "<system-out>"), "[[ATTACHMENT|key"));
 }
 
+static void a_group_is_one_row_that_names_its_members(void **state)
+{
+    tc_buf_add(&add_finding(TC_FOUND_NEW, TC_HARM_FORK, "agreement")->follows, "lock/1");
+    tc_buf_add(&add_finding(TC_FOUND_NEW, TC_HARM_SAFETY, "lock")->check, "Check the lock.");
+    tc_found_group(&gate.findings);
+    write_reports();
+    expect_text(TERMINAL, "Failed: 1 new finding. It is a fork (oracle agreement).\n");
+    expect_text(TERMINAL, "             first mistake  bug 1 struck.\n"
+                          "             what to check  Check the lock.\n"
+                          "             includes       safety: bug 1 struck\n"
+                          "             name           bug-0\n");
+    for (enum report report = TERMINAL; report <= MARKDOWN; report++) {
+        expect_text(report, "safety: bug 1 struck");
+        assert_int_equal(count_text(report, "bug-1"), 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +230,7 @@ int main(void)
         cmocka_unit_test_teardown(the_row_of_a_crash_has_its_last_words, clear_gate),
         cmocka_unit_test_teardown(a_known_finding_does_not_hide_an_error, clear_gate),
         cmocka_unit_test_teardown(only_a_committed_file_is_annotated, clear_gate),
+        cmocka_unit_test_teardown(a_group_is_one_row_that_names_its_members, clear_gate),
         cmocka_unit_test_teardown(quoted_logs_stay_text, clear_gate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -267,6 +267,32 @@ static void a_lesser_finding_hides_no_crash_halt_or_fork(void **state)
         "safety equivocation/prepare; crash crashes/lost; halt bounded-recovery/no-view-change; fork agreement/fork");
 }
 
+/* A replica prepares two values. Unless the cluster decides in between, what comes next is of the same slot. */
+static void a_harm_follows_a_broken_rule_of_its_slot(void **state)
+{
+    for (unsigned row = 0; row < 6; row++) {
+        const bool is_later = row % 2, is_crash = row / 2 == 2;
+        struct chain c;
+        begin(&c, NULL);
+        send_value(&c, TOY_PREPARE, 0, 0x1, 'x');
+        send_value(&c, TOY_PREPARE, 0, 0x1, 'y');
+        if (is_later)
+            chain_steps(&c, 2, 0xf, 0);
+        if (row / 2 == 0)
+            fork_chain(&c, 0);
+        else if (is_crash)
+            crash(&c, 3);
+        else
+            stand_still(&c, 2 * BOUND_NS);
+        chain_finish(&c);
+        json_auto_t *causes = tc_evidence_list_causes(c.b.judge, &c.summary);
+        assert_int_equal(json_array_size(causes), 2);
+        assert_string_equal(tc_json_string(json_array_get(causes, 1), "follows"),
+                            is_later || is_crash ? "" : "equivocation/prepare");
+        bench_close(&c.b);
+    }
+}
+
 static void more_than_f_crashes_explain_a_halt(void **state)
 {
     struct chain c;
@@ -433,6 +459,7 @@ int main(void)
         cmocka_unit_test(a_bad_certificate_is_named_by_its_defect),
         cmocka_unit_test(a_step_keeps_its_identity_on_another_line_and_replica),
         cmocka_unit_test(a_lesser_finding_hides_no_crash_halt_or_fork),
+        cmocka_unit_test(a_harm_follows_a_broken_rule_of_its_slot),
         cmocka_unit_test(more_than_f_crashes_explain_a_halt),
         cmocka_unit_test(a_frequent_finding_leaves_room_for_others),
         cmocka_unit_test(a_waived_finding_is_listed_and_explains_nothing),

@@ -25,11 +25,13 @@ end
 local function find_other_slot(c, genuine, m)
   for _, key in ipairs(c.rules.blocks and { "value" } or { "value", "view", "sequence" }) do
     if m:has(key) and genuine:has(key) and m[key] ~= genuine[key] then
-      return ("a vote for another %s must not count"):format(key == "sequence" and "sequence number" or key)
+      return ("a vote for another %s must not count"):format(key == "sequence" and "sequence number" or key),
+        "votes " .. key
     end
   end
 end
 
+-- Returns the rule, and the check that it needs, as lua/probe_prelude.lua names those of questions.
 local function find_rule(c, job, key, genuine, m)
   local field, variant = variants.split(key)
   if not c.rules or not m.decoded or m.type ~= genuine.type then return nil end
@@ -45,14 +47,14 @@ local function find_rule(c, job, key, genuine, m)
     and genuine:verify()
     and not m:verify()
   then
-    return "a message without a valid signature must not count"
+    return "a message without a valid signature must not count", "signature"
   end
   local change = job.menu.changes[key]
   local is_plain = IS_PLAIN[variant] or change and change.how.is_one_less
   if m.kind == "vote" and is_plain and job.habits.count < c.quorum then return find_other_slot(c, genuine, m) end
   local is_proof = (m.kind == "certificate" or m.kind == "sync") and job.habits.count == 1
   if is_proof and IS_SHORTER[variant] and count_quorums(c, genuine) > 0 and count_quorums(c, m) == 0 then
-    return "a certificate without a quorum of signers proves nothing"
+    return "a certificate without a quorum of signers proves nothing", "certificates short"
   end
 end
 
@@ -71,7 +73,7 @@ function offences.judge(c, job, cell, sent)
   elseif cell.answer == "accepted" and select(2, variants.split(cell.key)):find "&" then
     cell.finding = "unchecked"
   elseif cell.answer == "accepted" then
-    cell.detail = find_rule(c, job, cell.key, sent.genuine, sent.m)
+    cell.detail, cell.check = find_rule(c, job, cell.key, sent.genuine, sent.m)
     cell.finding = cell.detail and "forbidden"
   end
 end

@@ -5,6 +5,7 @@
 
 #include "lua/host/sandbox/sandbox.h"
 #include "proxy/base/words.h"
+#include "reports/findings/groups.h"
 #include "reports/out.h"
 #include "reports/result_read.h"
 
@@ -151,10 +152,21 @@ static bool needs_name(const struct tc_found *found)
     return found->state == TC_FOUND_NEW && tc_harm_is_safety(found->harm);
 }
 
+/* The head of its group, or else the finding itself. */
+static const struct tc_found *find_head(const struct acceptance *job, const struct tc_found *found)
+{
+    for (const struct tc_found *head = job->list.items; tc_found_is_member(found) && head < found; head++)
+        if (strcmp(tc_buf_get(&head->name), found->group.data) == 0)
+            return head;
+    return found;
+}
+
 static bool is_chosen(const struct acceptance *job, const struct tc_found *found)
 {
+    const struct tc_found *head = find_head(job, found);
     return is_offered(found) &&
-           (tc_list_has(job->names, found->name.data) || (tc_list_has(job->names, ALL) && !needs_name(found)));
+           (tc_list_has(job->names, found->name.data) || tc_list_has(job->names, head->name.data) ||
+            (tc_list_has(job->names, ALL) && !needs_name(head)));
 }
 
 static int check_names(const struct acceptance *job, struct tc_error *err)
@@ -282,7 +294,8 @@ static int accept_chosen(const struct acceptance *job, const json_t *omissions, 
     bool has_new = false;
     for (uint32_t i = 0; i < job->list.count; i++) {
         const struct tc_found *found = &job->list.items[i];
-        if (!is_chosen(job, found) && tc_found_fails(found))
+        const bool is_told = tc_found_is_member(found) && is_offered(found); /* by its head */
+        if (!is_chosen(job, found) && tc_found_fails(found) && !is_told)
             print_left_out(found);
         if (!is_chosen(job, found))
             continue;

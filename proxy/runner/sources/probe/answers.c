@@ -94,7 +94,7 @@ static void settle_span(struct span *span, const char *error)
     char detail[400];
     json_t *answer = span->answer = json_object();
     tc_json_share(answer, span->table, "answer replica view sequence detail reason variant gap advice");
-    tc_json_share(answer, span->table, "alone hopeless evidence evidence_heads");
+    tc_json_share(answer, span->table, "check alone hopeless evidence evidence_heads");
     if (!tc_json_has(answer, "answer"))
         tc_json_set_text(answer, "answer", "error");
     if (!span->table)
@@ -121,7 +121,7 @@ json_t *tc_probe_make_violation(const json_t *finding)
     json_t *violation = json_pack("{s:s++, s:s}", "violation", tc_json_string(finding, "oracle"), ": ",
                                   tc_json_string(finding, "text"), "rule", "");
     TC_JSON_KEYS (key, finding)
-        if (tc_list_has("id,oracle,rule,cause,property,because,last_words", key))
+        if (tc_list_has("id,oracle,rule,cause,property,because,last_words,follows", key))
             tc_json_set_text(violation, key, tc_json_string(finding, key));
     tc_json_share(violation, finding, "preceded_by suspects");
     if (tc_json_has(finding, "signed_for"))
@@ -202,7 +202,9 @@ static void place_finding(struct reading *r, const json_t *finding)
         if (!tc_item_is_grave(finding) || tc_json_is(finding, "id", tc_json_string(span->violation, "id")))
             return;
     }
+    const json_t *cause = tc_json_find(json_object_get(r->result, "causes"), "id", tc_json_string(finding, "id"));
     json_auto_t *violation = tc_probe_make_violation(finding);
+    tc_json_share(violation, cause, "follows");
     json_object_update_new(violation, json_pack("{s:i, s:b, s:O*}", "begun", (int)begun, "unprovoked", !span, "waived",
                                                 json_object_get(finding, "waived")));
     if (!tc_probe_has_violation(r->violations, violation) && !is_consequence(r, finding))

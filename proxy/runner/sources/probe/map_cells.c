@@ -48,8 +48,8 @@ static json_t *ensure_cell(struct tc_map_type *type, const json_t *item)
 
 static void forget_report(json_t *cell)
 {
-    static const char *const names[] = {"answer",    "text",    "replica", "detail",     "traitors",
-                                        "tolerated", "finding", "id",      "last_words", "suffices"};
+    static const char *const names[] = {"answer",  "text", "replica",    "detail",   "traitors", "tolerated",
+                                        "finding", "id",   "last_words", "suffices", "check"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         json_object_del(cell, names[i]);
 }

@@ -3,6 +3,7 @@
 
 #include "proxy/base/shell.h"
 #include "proxy/base/worlds.h"
+#include "reports/findings/groups.h"
 #include "reports/findings/logged.h"
 #include "reports/result_read.h"
 
@@ -185,6 +186,7 @@ void tc_gate_conclude_findings(struct tc_gate *gate, json_t *tests)
                             tc_json_string(tracked->file, "name"), tc_json_string(tracked->file, "error"));
     }
     tc_found_sort(&gate->findings);
+    tc_found_group(&gate->findings);
     for (uint32_t i = 0; i < gate->findings.count && tc_found_fails(&gate->findings.items[i]); i++)
         quote_logs(gate, &gate->findings.items[i]);
 }
@@ -198,7 +200,7 @@ void tc_gate_offer(struct tc_gate *gate)
         has_all |= !tc_json_true(omission, "named") && !tc_json_has(omission, "finding");
     for (uint32_t i = 0; i < gate->findings.count; i++) {
         const struct tc_found *found = &gate->findings.items[i];
-        const bool is_new = found->state == TC_FOUND_NEW && found->name.len > 0;
+        const bool is_new = found->state == TC_FOUND_NEW && found->name.len > 0 && !tc_found_is_member(found);
         if (found->state == TC_FOUND_UNMARKED || (is_new && tc_harm_is_safety(found->harm)))
             tc_shell_option(line, sizeof line, "accept", tc_buf_get(&found->name));
         else
