@@ -158,6 +158,7 @@ struct play {
     const char *read[4]; /* the ledgers that it begins with */
     uint32_t jobs, shard, shards;
     int dies_at, interrupts_at;
+    bool has_terminal;
 };
 
 static char top[] = "/tmp/turncoat-runner-XXXXXX";
@@ -189,7 +190,8 @@ static void assert_play(const struct play *p, const char *expected)
                                               .jobs = p->jobs ? p->jobs : 1,
                                               .shard = p->shard,
                                               .shards = p->shards ? p->shards : 1,
-                                              .is_quiet = true};
+                                              .has_terminal = p->has_terminal,
+                                              .is_quiet = !p->has_terminal};
     json_auto_t *result = tc_runner_play(&request, &is_interrupted, &err);
     char *text = json_dumps(result, 0);
     assert_string_equal(text, expected);
@@ -222,6 +224,22 @@ static void test_a_resumed_command_makes_only_the_rest(void **state)
     assert_play(&(struct play){.dir = "cut", .read = {"cut"}, .dies_at = 444}, "[8116, 18, 0, 1]");
     assert_play(&(struct play){.read = {"cut"}}, "[8116, 18, 0, 1]");
     assert_play(&(struct play){.dir = "cut", .read = {"cut"}, .dies_at = 50}, WHOLE);
+}
+
+/* The survey brings six tests, and each of those two more. */
+static void test_the_progress_counts_what_is_done_and_planned(void **state)
+{
+    static char shown[65536];
+    FILE *screen = tmpfile();
+    const int saved = dup(STDOUT_FILENO);
+    assert_true(screen && fflush(stdout) == 0 && dup2(fileno(screen), STDOUT_FILENO) >= 0);
+    assert_play(&(struct play){.dir = "shown", .has_terminal = true}, WHOLE);
+    assert_true(dup2(saved, STDOUT_FILENO) >= 0 && close(saved) == 0);
+    assert_true(pread(fileno(screen), shown, sizeof shown - 1, 0) > 0 && fclose(screen) == 0);
+    assert_non_null(strstr(shown, "░ 0 of 1 tests · 0 s · 0.0"));
+    assert_non_null(strstr(shown, " 1 of 7 tests · "));
+    assert_non_null(strstr(shown, " 18 of 19 tests · "));
+    assert_non_null(strstr(shown, " s left · 5.3"));
 }
 
 /* ---- the workers ---- */
@@ -326,6 +344,7 @@ int main(void)
         cmocka_unit_test(test_triage_gets_a_fifth_and_the_end),
         cmocka_unit_test(test_jobs_and_shards_change_nothing),
         cmocka_unit_test(test_a_resumed_command_makes_only_the_rest),
+        cmocka_unit_test(test_the_progress_counts_what_is_done_and_planned),
         cmocka_unit_test(test_workers_report_how_they_ended),
         cmocka_unit_test(test_the_second_interrupt_kills),
         cmocka_unit_test(test_workers_stop_if_their_parent_is_killed),

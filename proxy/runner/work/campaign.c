@@ -140,7 +140,6 @@ void tc_runner_end_work(struct tc_runner *runner, struct tc_runner_batch *batch,
     batch->end.ended_s = tc_campaign_get_seconds(&batch->parent->campaign);
     batch->end.error = ended->error;
     batch->printed = ended->printed;
-    runner->ended++;
     if (is_cut && !ended->value) {
         const char *stop = tc_campaign_get_stop(&batch->parent->campaign);
         leave_batch(runner, batch, stop ? stop : "it was not needed");
@@ -221,6 +220,11 @@ static bool is_own(const struct tc_runner_request *request, const struct tc_test
     return batch->is_everywhere || (first + batch->turn) % request->shards == request->shard;
 }
 
+static json_t *describe_command(const struct tc_job *job, struct tc_error *err)
+{
+    return tc_job_describe(job, job->hints, err);
+}
+
 static void place_work(struct tc_runner *runner, struct tc_runner_batch *batch)
 {
     const char *stop = tc_campaign_get_stop(&batch->parent->campaign), *lost = runner->request->lost;
@@ -234,16 +238,12 @@ static void place_work(struct tc_runner *runner, struct tc_runner_batch *batch)
         leave_batch(runner, batch, stop);
     } else {
         tc_test_queue_submit(&runner->queue, &batch->entry);
-        runner->added++;
+        if (batch->given.work != describe_command)
+            tc_progress_plan(batch);
     }
 }
 
 static void open_campaign(struct tc_runner *runner, struct tc_runner_batch *batch);
-
-static json_t *describe_command(const struct tc_job *job, struct tc_error *err)
-{
-    return tc_job_describe(job, job->hints, err);
-}
 
 /* The description's end is that of the command, unless it brings a spec. */
 static void take_description(struct tc_campaign *campaign, const struct tc_batch_end *end)
@@ -473,7 +473,7 @@ bool tc_runner_deliver(struct tc_runner *runner)
         batch->end.dir = batch->dir ? batch->dir : parent->campaign.dir;
         tc_screen_painted(tc_buf_get(&batch->printed));
         LIST_REMOVE(batch, link);
-        batch->given.take(&parent->campaign, &batch->end);
+        tc_progress_take(batch);
         tc_runner_free_batch(batch);
         advance_campaign(parent);
     }

@@ -6,11 +6,10 @@
 #include "reports/screen.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <stdio.h>
 
 #define PROGRESS_NS (TC_SECOND_NS / 4)  /* between two lines of progress on a terminal */
-#define LOG_NS      (60 * TC_SECOND_NS) /* and in a log, since some CI services end a silent job */
+#define LOG_NS      (30 * TC_SECOND_NS) /* and in a log, since some CI services end a silent job */
 
 /* ---- for the sources ---- */
 
@@ -35,15 +34,15 @@ double tc_campaign_get_seconds(const struct tc_campaign *campaign)
     return (double)tc_budget_spent_ns(budget, tc_loop_clock_ns()) / 1e9;
 }
 
-void tc_campaign_show_found(struct tc_campaign *campaign, const char *headline)
+void tc_campaign_show_found(struct tc_campaign *campaign, const char *id, const char *headline)
 {
     const struct tc_runner *runner = get_runner(campaign);
     TC_AUTO(tc_buf) line = {0};
     tc_buf_escape(&line, TC_ESCAPE_TERMINAL, headline);
     const bool is_quiet = ((const struct tc_runner_campaign *)campaign)->batch->given.is_quiet;
-    if (is_quiet || json_object_get(runner->shown, tc_buf_get(&line)))
+    if (is_quiet || json_object_get(runner->shown, id))
         return;
-    json_object_set_new_nocheck(runner->shown, tc_buf_get(&line), json_true());
+    json_object_set_new_nocheck(runner->shown, id, json_true());
     printf("found     %s\n", tc_buf_get(&line));
     (void)fflush(stdout);
 }
@@ -93,35 +92,6 @@ static bool start_batches(struct tc_runner *runner)
 
 /* ---- the loop ---- */
 
-/* NULL: none of this campaign runs. */
-static const struct tc_runner_batch *find_running(const struct tc_runner_campaign *campaign)
-{
-    const struct tc_runner_batch *oldest = NULL;
-    for (const struct tc_runner_batch *batch = LIST_FIRST(&campaign->batches); batch; batch = LIST_NEXT(batch, link)) {
-        if (batch->entry._state == TC_ENTRY_RUNNING || (batch->nested && find_running(batch->nested)))
-            oldest = batch;
-    }
-    return oldest;
-}
-
-static void show_progress(const struct tc_runner *runner)
-{
-    const struct tc_runner_campaign *root = runner->root->nested;
-    const struct tc_runner_batch *running = find_running(root);
-    char line[256];
-    if (root->campaign.progress[0])
-        (void)snprintf(line, sizeof line, "%s", root->campaign.progress);
-    else
-        (void)snprintf(line, sizeof line, "%" PRIu64 " of %" PRIu64 " batches have ended · %.0f s%s%.120s",
-                       runner->ended, runner->added, tc_campaign_get_seconds(&root->campaign),
-                       running ? " · running " : "", running ? running->given.name : "");
-    if (runner->request->has_terminal)
-        tc_screen_progress(line);
-    else
-        printf("          %s\n", line);
-    (void)fflush(stdout);
-}
-
 static void check_interrupt(struct tc_runner *runner)
 {
     runner->is_interrupted = tc_workers_is_interrupted(runner->workers);
@@ -144,7 +114,7 @@ static void drive_workers(struct tc_runner *runner)
         assert(tc_workers_count(runner->workers) > 0);
         const uint64_t now_ns = tc_loop_clock_ns(), left_ns = tc_runner_check_budgets(runner->root->nested, now_ns);
         if (!request->is_quiet && !is_on_terminal && (request->has_terminal || now_ns - logged_ns >= LOG_NS)) {
-            show_progress(runner);
+            tc_progress_show(runner);
             logged_ns = now_ns;
         }
         const bool has_ended = tc_workers_wait(runner->workers, left_ns < PROGRESS_NS ? left_ns : PROGRESS_NS, &end);

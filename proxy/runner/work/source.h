@@ -22,8 +22,12 @@ struct tc_campaign {
     void *state;                  /* the source's own; zeroed at first */
     uint32_t jobs, shard, shards; /* a merge has the number of its shards */
     bool is_merge;
-    bool is_partial;    /* other shards make a part of the tests, so it must neither record a map nor mark a fix */
-    char progress[128]; /* the source may set this line for the terminal; "": the runner counts batches */
+    bool is_partial; /* other shards make a part of the tests, so it must neither record a map nor mark a fix */
+
+    /* The source may set these for the line of progress. */
+    char progress[128];   /* in place of the numbers of tests */
+    uint64_t later_tests; /* that it plans, but has not added */
+    bool fills_budget;    /* it goes on until its budget ends */
 };
 
 struct tc_test_source {
@@ -74,6 +78,7 @@ struct tc_test_batch {
     tc_take_fn *take;                    /* is called exactly once, and never from within tc_campaign_add */
     void *owner;
     struct tc_series *series;
+    size_t size;       /* for the progress: its tests, and those of the batches that take its rest; 0: one */
     uint64_t limit_ns; /* of real time, since its start or its last heartbeat; 0: none */
     bool is_closing;   /* it is short, and saves what was found. So no stop, interrupt or budget prevents it */
     bool is_recalled;  /* only the ledger can answer it; otherwise it is NOT_RUN */
@@ -111,7 +116,7 @@ bool tc_campaign_is_interrupted(const struct tc_campaign *campaign);
 const char *tc_campaign_get_lost(const struct tc_campaign *campaign);
 /* The real time since its first batch started, including that before a resumption. Only for the result. */
 double tc_campaign_get_seconds(const struct tc_campaign *campaign);
-/* Prints "found     HEADLINE" at once, unless that was printed before or the command is quiet. */
-void tc_campaign_show_found(struct tc_campaign *campaign, const char *headline);
+/* Prints "found     HEADLINE" at once, unless a finding with this id was printed or the command is quiet. */
+void tc_campaign_show_found(struct tc_campaign *campaign, const char *id, const char *headline);
 
 #endif

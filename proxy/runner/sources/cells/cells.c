@@ -45,9 +45,9 @@ static void add_run(struct tc_campaign *campaign, size_t track, const char *argu
     json_t *outcomes = json_array_get(walk->tracks, track);
     const size_t place = json_array_size(outcomes);
     const bool is_variant = track == walk->plan.track_count;
-    const json_t *next = is_variant ? NULL : json_array_get(walk->plan.tracks[track].queue, 0);
+    const json_t *queue = is_variant ? NULL : walk->plan.tracks[track].queue;
     json_t *tests = json_pack("{s:s}", "argument", argument);
-    tc_json_share(tests, next, "is_first");
+    tc_json_share(tests, json_array_get(queue, 0), "is_first");
     (void)snprintf(name, sizeof name, "batch %zu.%zu", track, place + 1);
     json_array_append_new(outcomes, json_pack("{s:o}", "track", tc_json_count(track)));
     tc_campaign_add(campaign, &(struct tc_test_batch){.name = is_variant ? argument : name,
@@ -55,6 +55,7 @@ static void add_run(struct tc_campaign *campaign, size_t track, const char *argu
                                                       .work = tc_cells_make_run,
                                                       .take = take_run,
                                                       .owner = json_array_get(outcomes, place),
+                                                      .size = json_array_size(queue),
                                                       .need = tc_json_integer(campaign->spec, "need"),
                                                       .rank = track == 0 ? -1 : 0,
                                                       .is_everywhere = is_everywhere,
@@ -90,7 +91,7 @@ static void take_run(struct tc_campaign *campaign, const struct tc_batch_end *en
     json_object_update(outcome, end->tests);
     TC_JSON_EACH (finding, tc_json_true(campaign->spec, "is_inside") ? NULL : json_object_get(outcome, "findings"))
         if (is_new(finding))
-            tc_campaign_show_found(campaign, tc_json_string(finding, "headline"));
+            tc_campaign_show_found(campaign, tc_json_string(finding, "id"), tc_json_string(finding, "headline"));
     const json_t *report = json_object_get(outcome, "walk");
     if (track == walk->plan.track_count || !report)
         return;

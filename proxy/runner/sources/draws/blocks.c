@@ -109,6 +109,7 @@ static void add_runs(struct tc_hunt *hunt, struct tc_hunt_block *block, json_t *
                                                    .work = tc_draws_make_block,
                                                    .take = take_runs,
                                                    .owner = block,
+                                                   .size = json_array_size(runs),
                                                    .is_recalled = !is_below_limit(hunt, first),
                                                    .rank = block->rank});
 }
@@ -171,6 +172,9 @@ static void fill_window(struct tc_hunt *hunt)
         if (!hunt->is_measuring)
             add_block(hunt, size);
     }
+    const uint64_t own_runs = (uint64_t)tc_json_integer(hunt->spec, "runs") / hunt->campaign->shards;
+    hunt->campaign->later_tests = !hunt->is_over && own_runs > hunt->place ? own_runs - hunt->place : 0;
+    hunt->campaign->fills_budget = !hunt->is_over && tc_json_integer(hunt->spec, "runs") == 0;
 }
 
 bool tc_blocks_begin(struct tc_hunt *hunt, uint32_t shard)
@@ -188,6 +192,7 @@ bool tc_blocks_begin(struct tc_hunt *hunt, uint32_t shard)
 void tc_blocks_end(struct tc_hunt *hunt)
 {
     hunt->is_over = true;
+    hunt->campaign->later_tests = hunt->campaign->fills_budget = 0;
     tc_campaign_cancel(hunt->campaign, take_runs, "the search was over");
     tc_campaign_cancel(hunt->campaign, take_round, "the search was over");
 }
@@ -227,8 +232,7 @@ static void count_tally(struct tc_hunt *hunt, json_t *outcome)
     if (stop_after > 0 && json_object_size(hunt->counted) >= stop_after)
         tc_blocks_end(hunt);
     const size_t found = json_object_size(json_object_get(hunt->tally, "findings"));
-    (void)snprintf(hunt->campaign->progress, sizeof hunt->campaign->progress,
-                   "%.0f s   %" PRIu64 " runs   %zu finding%s", tc_campaign_get_seconds(hunt->campaign),
+    (void)snprintf(hunt->campaign->progress, sizeof hunt->campaign->progress, "%" PRIu64 " runs · %zu finding%s",
                    tc_hunt_count_runs(hunt->tally), found, found == 1 ? "" : "s");
 }
 

@@ -147,7 +147,7 @@ static json_t *keep_finding(const struct tc_job *job, struct tc_error *err)
     return outcome;
 }
 
-static void show_finding(const struct tc_hunt *hunt, const json_t *record)
+static void show_finding(const struct tc_hunt *hunt, const char *id, const json_t *record)
 {
     const json_t *finding = get(get(record, "first"), "finding");
     const char *rule = tc_json_string(finding, "rule");
@@ -156,7 +156,7 @@ static void show_finding(const struct tc_hunt *hunt, const json_t *record)
                   *rule ? " (" : "", rule, *rule ? ")" : "", tc_json_integer(record, "first_run"),
                   tc_json_number(record, "first_seconds"));
     if (!hunt->campaign->is_merge)
-        tc_campaign_show_found(hunt->campaign, tc_buf_get(&line));
+        tc_campaign_show_found(hunt->campaign, id, tc_buf_get(&line));
 }
 
 /* Where the earliest run is the same in all shards and jobs, it is the one to examine. False: none is needed. */
@@ -169,7 +169,7 @@ static bool examine_finding(struct tc_hunt *hunt, const char *id, bool is_met)
            *hints = make_triage_spec(hunt, first);
     json_object_set_new(hunt->examined, id, examined);
     tc_json_set(hints, "number", tc_json_count(json_object_size(hunt->examined)));
-    show_finding(hunt, record);
+    show_finding(hunt, id, record);
     const bool is_earliest = !tc_draws_has_lives(hunt->spec) && !is_met;
     tc_campaign_add(hunt->campaign,
                     &(struct tc_test_batch){.name = id,

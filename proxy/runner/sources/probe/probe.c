@@ -99,7 +99,7 @@ bool tc_probe_show(struct tc_campaign *campaign, const json_t *item)
     tc_item_explain(result, item, &summary);
     tc_names_apply(tc_names_of(result), tc_buf_get(&summary.headline), &named);
     tc_buf_escape(&headline, TC_ESCAPE_TERMINAL, tc_buf_get(&named));
-    tc_campaign_show_found(campaign, tc_buf_get(&headline));
+    tc_campaign_show_found(campaign, tc_buf_get(&id), tc_buf_get(&headline));
     return true;
 }
 

@@ -221,6 +221,7 @@ static void start_lane(struct tc_campaign *campaign, json_t *lane)
     tc_probe_add(campaign, NULL,
                  (struct tc_test_batch){.tests = json_pack("{s:o, s:O}", "key", key, "parts", parts),
                                         .work = tc_probe_ask,
+                                        .size = json_array_size(parts),
                                         .take = take_lane,
                                         .owner = lane,
                                         .track = "lanes",

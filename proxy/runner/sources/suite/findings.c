@@ -174,7 +174,7 @@ bool tc_gate_show_news(struct tc_gate *gate, const json_t *outcome, const char *
         const bool is_set_aside = found->state == TC_FOUND_WAIVED || (is_trial && is_waived(gate, found, subject));
         if (is_set_aside || may_be_known(gate, found, subject))
             continue;
-        tc_campaign_show_found(gate->campaign, tc_buf_get(&found->headline));
+        tc_campaign_show_found(gate->campaign, tc_buf_get(&found->id), tc_buf_get(&found->headline));
         has_news = true;
     }
     return has_news;
