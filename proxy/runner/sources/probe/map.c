@@ -268,7 +268,7 @@ void tc_map_conclude(struct tc_campaign *campaign, json_t *sum, json_t *result)
 {
     const json_t *map = json_object_get(campaign->spec, "map"), *part = json_object_get(map, "part");
     const long long accepted = tc_json_integer(sum, "accepted"), tried = tc_json_integer(sum, "tried");
-    const bool is_whole = !tc_json_has(result, "ended");
+    const bool is_whole = !tc_json_has(result, "ended") && !((struct tc_probing *)campaign->state)->map_waits;
     json_t *reactions = json_object_get(result, "reactions"), *cells = tc_outcome_open(sum, "cells", json_array);
     tc_outcome_open(sum, "scenes", json_object);
     for (size_t i = 0; is_whole && !part && i < TC_MAP_SCENES; i++)

@@ -233,15 +233,28 @@ static json_t *conclude(struct tc_campaign *campaign)
     return result;
 }
 
+/* A first map is not recorded beside a new finding, and costs more than all questions. A shard cannot wait for them,
+ * since it knows only its own. */
+static void begin_probe(struct tc_campaign *campaign)
+{
+    struct tc_probing *p = campaign->state;
+    const json_t *map = json_object_get(campaign->spec, "map");
+    *p = (struct tc_probing){.outcomes = json_object(), .shown = json_object(), .groups = json_array()};
+    p->map_waits = tc_json_true(map, "is_first") && !tc_json_true(map, "updates") && campaign->shards == 1;
+    if (map && !p->map_waits)
+        tc_map_begin_round(campaign);
+    tc_questions_begin(campaign);
+}
+
 static json_t *advance(struct tc_campaign *campaign)
 {
     struct tc_probing *p = campaign->state;
-    if (p->outcomes)
-        return conclude(campaign);
-    *p = (struct tc_probing){.outcomes = json_object(), .shown = json_object(), .groups = json_array()};
-    if (tc_json_has(campaign->spec, "map"))
+    if (!p->outcomes)
+        begin_probe(campaign);
+    if (p->map_waits && !tc_json_find(p->lanes, "state", "busy") && json_object_size(p->shown) == 0) {
+        p->map_waits = false;
         tc_map_begin_round(campaign);
-    tc_questions_begin(campaign);
+    }
     return p->map_batches > 0 || tc_json_find(p->lanes, "state", "busy") ? NULL : conclude(campaign);
 }
 

@@ -51,6 +51,7 @@ struct tc_probing {
     json_t *groups;            /* of map.c, like the rest */
     uint32_t round, map_batches;
     bool has_map_failed;
+    bool map_waits; /* for questions without a new finding */
 };
 
 extern const struct tc_test_source tc_probe_source;
