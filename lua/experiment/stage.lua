@@ -49,6 +49,7 @@ local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 ---@field private busy_until number when the last timer of the disturbance expires
 ---@field private silent_from? number from then on the traitor sends no step, until the next decision
 ---@field private is_last_word? fun(m: turncoat.Message): any the traitor's messages that still pass
+---@field private is_overdue? boolean the decision that is awaited has taken longer than any recovery should
 ---@field private front number Stage:find_settled when the state was reached, or the disturbance last acted
 ---@field private needs_traitor? boolean a replica may never get again what it has lost with a connection
 ---@field private restarted_at? number when a replica was last restarted
@@ -189,8 +190,11 @@ function Stage:press_after_reset(seconds)
   if self.c.catches_up then self:silence_traitor(seconds) end
 end
 
----@return turncoat.Verdict verdict for a correct replica's message that a lie is to overtake
-function Stage:yield() return delay(self.c.view_timeout / 200, "the traitor's message is to come first") end
+---A delay would excuse a halt, so there is none once the decision is overdue.
+---@return turncoat.Verdict? verdict for a correct replica's message that a lie is to overtake
+function Stage:yield()
+  return not self.is_overdue and delay(self.c.view_timeout / 200, "the traitor's message is to come first") or nil
+end
 
 ---@param node turncoat.Node
 function Stage:restart(node)
@@ -440,7 +444,11 @@ function Stage:await_decision(front)
   local patience = c.start_time + c.recovery_bound + 4 * c.pace
   local correct = c:others(self.traitor or {}) -- a silent traitor's process counts its own vote, and may decide
   local function has_decided(node) return (c:decided(node) or -1) > front end
-  return self:await(function() return lists.any(correct, has_decided) end, HALT_BOUNDS * patience)
+  local function has_any_decided() return lists.any(correct, has_decided) end
+  self.is_overdue = not self:await(has_any_decided, patience)
+  local is_decided = self:await(has_any_decided, HALT_BOUNDS * patience)
+  self.is_overdue = nil
+  return is_decided
 end
 
 ---Gives each correct replica the time to vote that the oracle replica-progress allows it. That oracle judges.

@@ -239,6 +239,20 @@ static void note_skipped(const json_t *outcomes, json_t *result)
                         pattern);
 }
 
+/* The oracles excuse a replica that lacks messages which were lost for good, for example. */
+static void note_stuck(const json_t *outcomes, json_t *result)
+{
+    TC_JSON_EACH (outcome, outcomes) {
+        const json_t *cells = json_object_get(json_object_get(json_object_get(outcome, "walk"), "batch"), "outcomes");
+        const json_t *stuck = tc_json_find(cells, "outcome", "stuck");
+        if (stuck && json_array_size(json_object_get(outcome, "findings")) == 0)
+            tc_outcome_note(result,
+                            "Not all replicas had recovered from \"%s\" when its run ended, but no oracle "
+                            "blames them.",
+                            tc_json_string(stuck, "name"));
+    }
+}
+
 static void note_coverage(const struct walk *walk, json_t *result)
 {
     json_auto_t *surveyed = json_object();
@@ -277,8 +291,10 @@ static json_t *conclude(const struct tc_campaign *campaign)
     if (!tc_json_true(campaign->spec, "waives_rest"))
         omit_rest(walk, outcomes, result);
     note_skipped(outcomes, result);
-    if (walk->plan.has_survey)
+    if (walk->plan.has_survey) {
+        note_stuck(outcomes, result);
         note_coverage(walk, result);
+    }
     TC_JSON_EACH (outcome, outcomes) {
         json_object_del(outcome, "walk");
         json_object_del(outcome, "track");
