@@ -87,6 +87,7 @@ static void name_finding(const struct tc_finding *f, char name[static TC_CAUSE_M
 void tc_outcome_copy_finding(const struct tc_finding *finding, struct tc_outcome_finding *out)
 {
     tc_finding_identify(finding, out->id);
+    out->follows[0] = '\0';
     snprintf(out->oracle, sizeof out->oracle, "%s", finding->oracle);
     name_finding(finding, out->rule);
     snprintf(out->text, sizeof out->text, "%s", finding->text);
@@ -98,12 +99,19 @@ void tc_outcome_copy_finding(const struct tc_finding *finding, struct tc_outcome
     out->is_unprovoked = finding->is_unprovoked;
 }
 
+void tc_outcome_copy_cause(const struct tc_causes *causes, uint32_t at, struct tc_outcome_finding *out)
+{
+    tc_outcome_copy_finding(causes->items[at], out);
+    if (causes->follows[at])
+        tc_finding_identify(causes->follows[at], out->follows);
+}
+
 /* Returns the number of those that had room. */
 static uint32_t copy_causes(const struct tc_causes *causes, struct tc_outcome_finding *out)
 {
     uint32_t count = 0;
     for (; count < causes->count && count < TC_OUTCOME_FINDINGS_MAX; count++)
-        tc_outcome_copy_finding(causes->items[count], &out[count]);
+        tc_outcome_copy_cause(causes, count, &out[count]);
     return count;
 }
 

@@ -12,6 +12,7 @@
 
 struct tc_outcome_finding {
     char id[TC_IDENTITY_MAX];
+    char follows[TC_IDENTITY_MAX]; /* as in struct tc_causes; may be "" */
     char oracle[TC_NAME_MAX];
     char rule[TC_CAUSE_MAX]; /* the short name that a hunt gives it beside its oracle; may be "" */
     char text[512], because[768], last_words[256];
@@ -66,5 +67,8 @@ struct tc_run_outcome {
 const struct tc_claim *tc_outcome_find_doubt(const struct tc_verdict_summary *summary, bool *has_missed);
 /* The finding must come from the judge. */
 void tc_outcome_copy_finding(const struct tc_finding *finding, struct tc_outcome_finding *out);
+struct tc_causes;
+/* The same for one of a run's causes, which may follow another finding. */
+void tc_outcome_copy_cause(const struct tc_causes *causes, uint32_t at, struct tc_outcome_finding *out);
 
 #endif

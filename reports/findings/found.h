@@ -79,14 +79,15 @@ struct tc_found {
     TC_FOUND_TEXTS(TC_FOUND_TEXT_MEMBER)
     enum tc_harm harm;
     enum tc_found_state state;
-    tc_mixes mixes;           /* of the faults that came before it in its runs */
-    bool has_traitors;        /* their number is known */
-    uint32_t traitors;        /* that suffice; 0: network faults and crashes do */
-    bool is_short;            /* `repeat` has no fault that the finding does not need */
-    bool came_alone;          /* it `follows` a rule in some of its runs only */
-    json_t *cases;            /* in a gate: a list with the names of the cases that showed it; owned; may be NULL */
-    enum tc_age age;          /* in a gate */
-    struct tc_rate rate;      /* in a gate: of this build */
+    tc_mixes mixes;      /* of the faults that came before it in its runs */
+    bool has_traitors;   /* their number is known */
+    uint32_t traitors;   /* that suffice; 0: network faults and crashes do */
+    bool is_short;       /* `repeat` has no fault that the finding does not need */
+    bool came_alone;     /* it `follows` a rule in some of its runs only */
+    json_t *cases;       /* in a gate: a list with the names of the cases that showed it; owned; may be NULL */
+    const char *subject; /* while a gate groups it: is equal for the findings of one program; borrowed; may be NULL */
+    enum tc_age age;     /* in a gate */
+    struct tc_rate rate; /* in a gate: of this build */
     struct tc_rate base_rate; /* in a gate: of the base build */
 };
 

@@ -12,14 +12,16 @@
 static const struct {
     const char *id, *checks;
 } effects[] = {
-    {"justification/*/quorum", "signature,votes value,votes view,votes sequence,votes epoch,votes slot,votes type,"
-                               "votes moment,votes too-few"},
+    {"justification/*/quorum*", "signature,votes value,votes view,votes sequence,votes epoch,votes slot,votes type,"
+                                "votes moment,votes too-few"},
     {"certificate-validity/*/unrelated-vote", "votes value,votes view,votes sequence,votes slot,votes type"},
     {"certificate-validity/*/wrong-signature", "signature"},
     {"certificate-validity/*/unknown-signer", "signature"},
     {"certificate-validity/*/repeated-signer", "votes moment,certificates padded"},
     {"certificate-validity/*/too-few-signers", "votes too-few,certificates short"},
 };
+
+static const char *const counting_probes[] = {"probe/votes ", "probe/certificates ", NULL};
 
 static bool is_equal(const struct tc_buf *a, const struct tc_buf *b)
 {
@@ -46,16 +48,29 @@ static bool was_led_to(const struct tc_found *found, const struct tc_found *othe
 
 static bool is_effect(const struct tc_found *found, const struct tc_found *other)
 {
-    for (size_t i = 0; other->lacks.len > 0 && i < sizeof effects / sizeof *effects; i++)
+    /* A signature may also go unchecked where no vote is counted, as on a proposal. */
+    const bool is_of_votes = strcmp(tc_buf_get(&other->lacks), "signature") != 0 ||
+                             tc_has_any_prefix(tc_buf_get(&other->id), counting_probes);
+    for (size_t i = 0; other->lacks.len > 0 && is_of_votes && i < sizeof effects / sizeof *effects; i++)
         if (fnmatch(effects[i].id, tc_buf_get(&found->id), 0) == 0)
             return tc_list_has(effects[i].checks, other->lacks.data);
     return false;
 }
 
-/* Many bugs end in a fork or a halt. One that also came without a wrong step before it has a further reason. */
+/* Many bugs end in a fork, a halt or a script's failed check. One that also came without a wrong step before it has a
+ * further reason. */
 static bool has_followed(const struct tc_found *found, const struct tc_found *other)
 {
-    return is_equal(&found->follows, &other->id) && (!found->came_alone || found->harm == TC_HARM_SAFETY);
+    const bool is_rule = found->harm == TC_HARM_SAFETY && !tc_has_prefix(tc_buf_get(&found->id), "checks/");
+    return is_equal(&found->follows, &other->id) && (!found->came_alone || is_rule);
+}
+
+/* What this commit has introduced must not hide in an older entry. */
+static bool may_join(const struct tc_found *a, const struct tc_found *b)
+{
+    const bool has_same_subject =
+        a->subject && b->subject ? strcmp(a->subject, b->subject) == 0 : !a->subject == !b->subject;
+    return a->state == b->state && has_same_subject && (a->age == TC_AGE_INTRODUCED) == (b->age == TC_AGE_INTRODUCED);
 }
 
 /* The index of the finding's reason; its own if it has none. The better evidence comes first. */
@@ -66,7 +81,7 @@ static uint32_t find_reason(const struct tc_found_list *list, uint32_t at)
     const struct tc_found *found = &list->items[at];
     for (size_t k = 0; found->harm != TC_HARM_CRASH && k < sizeof tests / sizeof *tests; k++)
         for (uint32_t i = 0; i < list->count; i++)
-            if (list->items[i].state == found->state && tests[k](found, &list->items[i]))
+            if (may_join(found, &list->items[i]) && tests[k](found, &list->items[i]))
                 return i;
     return at;
 }
@@ -100,9 +115,13 @@ static void add_member(struct tc_found *head, struct tc_found *member)
 {
     const bool has_file = member->state != TC_FOUND_NEW && member->file.len > 0;
     tc_buf_add(&member->group, head->name.data);
-    tc_buf_format(&head->includes, "%s%s: %s", head->includes.len > 0 ? "\n" : "", tc_harm_name(member->harm),
-                  tc_buf_get(has_file ? &member->file : &member->headline));
-    if (member->state != TC_FOUND_NEW && member->status.len > 0)
+    tc_buf_add(&head->includes, head->includes.len > 0 ? "\n" : "");
+    if (has_file)
+        tc_buf_add(&head->includes, member->file.data);
+    else
+        tc_buf_format(&head->includes, "%s: %s", member->name.len > 0 ? member->name.data : tc_harm_name(member->harm),
+                      tc_buf_get(&member->headline));
+    if (member->status.len > 0)
         tc_buf_format(&head->includes, ", %s", member->status.data);
 }
 

@@ -8,7 +8,7 @@
 
 /* Sets `group` of each finding that has a name or joins one with a name. The first named member of the sorted list is
  * the group's *head*, and also gets `first_step`, `includes`, `shortest` and the advice for that step. Only findings of
- * one state form a group. Without memory, the list is marked as incomplete. */
+ * one state and subject form a group. Without memory, the list is marked as incomplete. */
 void tc_found_group(struct tc_found_list *list);
 
 /* Whether the head of its group stands for the finding. */

@@ -59,7 +59,8 @@ static json_t *list_commands(const json_t *result, const json_t *v, const char *
 /* Gives it the form of a run's finding first. Older results lack `property`, and have that form in `waived`. */
 static void describe_finding(const json_t *result, const json_t *v, struct tc_found *found)
 {
-    static const char *const copied[] = {"id", "oracle", "property", "text", "because", "last_words", "preceded_by"};
+    static const char *const copied[] = {"id",      "oracle",     "property",    "text",
+                                         "because", "last_words", "preceded_by", "follows"};
     json_auto_t *named = json_pack("{s:O*}", TC_NAMES_KEY, tc_names_of(result)), *finding = json_object();
     for (size_t i = 0; tc_oracle_at(NULL, i); i++)
         if (tc_json_is(v, "oracle", tc_oracle_at(NULL, i)->name))
@@ -103,6 +104,8 @@ static void add_finding(const json_t *result, const json_t *v, const char *dir, 
     if (find_run(result, v, dir, &path))
         prefer_stored_run(tc_buf_get(&path), &found);
     tc_buf_add(&found.repeat, json_string_value(json_array_get(commands, 0)));
+    tc_buf_free(&found.follows); /* a merge may lack the stored run, and must make the same groups */
+    tc_buf_add(&found.follows, tc_json_string(v, "follows"));
     found.mixes |= tc_found_read_mixes(v);
     found.traitors = needs_none ? 0 : (uint32_t)json_array_size(json_object_get(v, "traitors"));
     if (!needs_none && cause == TC_HUNT_FORGED) /* a sender without a key is more than a faulty network */

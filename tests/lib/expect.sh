@@ -84,6 +84,6 @@ wording() {
 
 # count_summary_lines FILE: prints how many lines a summary has beside its list of findings, which is never cut.
 count_summary_lines() {
-  awk '!/^   / { is_listed = /^  (could follow|last words|only these|also failed|new|known|waived|unmarked|to accept) / }
+  awk '/^ {10}[0-9]+ of [0-9]+ tests / { next } !/^   / { is_listed = /^  (could follow|last words|only these|also failed|new|known|waived|unmarked|to accept) / }
     !is_listed { count++ } END { print count + 0 }' "$1"
 }

@@ -14,11 +14,12 @@ struct sighting {
     enum tc_harm harm;
     const char *id, *follows, *lacks, *led_to;
     enum tc_found_state state;
+    enum tc_age age;
 };
 
 static void add_sighting(struct tc_found_list *list, const struct sighting *s)
 {
-    struct tc_found found = {.harm = s->harm, .state = s->state, .is_short = true};
+    struct tc_found found = {.harm = s->harm, .state = s->state, .age = s->age, .is_short = true};
     tc_buf_add(&found.id, s->id);
     tc_buf_add(&found.name, strncmp(s->id, "changed/", strlen("changed/")) == 0 ? "" : s->id);
     tc_buf_add(&found.headline, s->id);
@@ -74,8 +75,8 @@ static void a_missing_check_its_vote_and_the_fork_are_one_entry(void **state)
     assert_string_equal(list.items->check.data, "check probe/other-value");
     assert_string_equal(list.items->repeat.data, "run fork");
     assert_string_equal(list.items->shortest.data, "run probe/other-value");
-    assert_string_equal(list.items->includes.data,
-                        "safety: " QUORUM "\nforgery: reactions/digest\nforgery: probe/other-value");
+    assert_string_equal(list.items->includes.data, QUORUM
+                        ": " QUORUM "\nreactions/digest: reactions/digest\nprobe/other-value: probe/other-value");
     tc_found_drop_members(&list);
     assert_int_equal(list.count, 1);
 }
@@ -112,6 +113,28 @@ static void a_known_step_takes_in_no_new_finding(void **state)
                    "new old[rule]");
 }
 
+static void a_regression_or_a_failed_check_hides_in_no_entry(void **state)
+{
+    expect_entries((const struct sighting[]){{TC_HARM_SAFETY, .id = QUORUM, .age = TC_AGE_OLDER},
+                                             {TC_HARM_FORK, .id = "fork", .follows = QUORUM, .age = TC_AGE_INTRODUCED},
+                                             {TC_HARM_SAFETY, .id = "checks/own", .follows = QUORUM},
+                                             {TC_HARM_SAFETY, .id = "checks/own"},
+                                             {TC_HARM_FORGERY, .id = "probe/proposals key", .lacks = "signature"},
+                                             {0}},
+                   "fork " QUORUM " checks/own probe/proposals key");
+}
+
+static void two_programs_have_two_entries(void **state)
+{
+    TC_AUTO(tc_found_list) list = {0};
+    add_sighting(&list, &(struct sighting){TC_HARM_FORK, .id = "fork", .follows = QUORUM});
+    add_sighting(&list, &(struct sighting){TC_HARM_SAFETY, .id = QUORUM});
+    list.items[0].subject = "one.lua";
+    list.items[1].subject = "other.lua";
+    tc_found_group(&list);
+    assert_int_equal(tc_found_count_entries(&list), 2);
+}
+
 static void rules_that_follow_each_other_are_one_entry(void **state)
 {
     expect_entries((const struct sighting[]){{TC_HARM_FORK, .id = "fork", .follows = "b"},
@@ -137,6 +160,8 @@ int main(void)
         cmocka_unit_test(two_checks_stay_apart_although_they_break_one_rule),
         cmocka_unit_test(a_halt_joins_only_if_it_always_followed_a_wrong_step),
         cmocka_unit_test(a_known_step_takes_in_no_new_finding),
+        cmocka_unit_test(a_regression_or_a_failed_check_hides_in_no_entry),
+        cmocka_unit_test(two_programs_have_two_entries),
         cmocka_unit_test(rules_that_follow_each_other_are_one_entry),
         cmocka_unit_test(a_changed_reaction_heads_no_group),
     };

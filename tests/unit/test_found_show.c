@@ -213,11 +213,11 @@ static void a_group_is_one_row_that_names_its_members(void **state)
     expect_text(TERMINAL, "Failed: 1 new finding. It is a fork (oracle agreement).\n");
     expect_text(TERMINAL, "             first mistake  bug 1 struck.\n"
                           "             what to check  Check the lock.\n"
-                          "             includes       safety: bug 1 struck\n"
+                          "             includes       bug-1: bug 1 struck\n"
                           "             name           bug-0\n");
     for (enum report report = TERMINAL; report <= MARKDOWN; report++) {
-        expect_text(report, "safety: bug 1 struck");
-        assert_int_equal(count_text(report, "bug-1"), 0);
+        expect_text(report, "bug-1: bug 1 struck");
+        assert_int_equal(count_text(report, "bug 1 struck. One traitor"), 0);
     }
 }
 

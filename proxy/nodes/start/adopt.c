@@ -87,11 +87,13 @@ void tc_adopt_nearest(const char *from, const char *to, uint64_t bytes_max)
     for (size_t at = 0; left > 0 && at < json_array_size(queue); at++) {
         const char *directory = json_string_value(json_array_get(queue, at));
         TC_AUTO_DIR listing = opendir(directory);
-        for (const struct dirent *entry; listing && left > 0 && (entry = readdir(listing)); left--) {
+        for (const struct dirent *entry; listing && left > 0 && (entry = readdir(listing));) {
             if (snprintf(path, sizeof path, "%s/%s", directory, entry->d_name) >= (int)sizeof path ||
                 snprintf(copy, sizeof copy, "%s%s", to, path + strlen(from)) >= (int)sizeof copy || lstat(path, &st) ||
-                (S_ISDIR(st.st_mode) && (entry->d_name[0] == '.' || st.st_dev != top.st_dev)))
+                (S_ISDIR(st.st_mode) &&
+                 (entry->d_name[0] == '.' || st.st_dev != top.st_dev || tc_files_is_marked(path))))
                 continue;
+            left--;
             if (S_ISDIR(st.st_mode))
                 json_array_append_new(queue, json_string_nocheck(path));
             if (is_foreign(path, &st, is_hidden) && access(copy, F_OK) &&

@@ -13,8 +13,8 @@
 int tc_adopt_files(const char *from, const char *to, uint64_t bytes_max, struct tc_error *err);
 
 /* The same for a project's directory, of which a replica may write anything, but most is build products and history.
- * It looks only at the TC_ADOPT_NEAREST entries that are least deep, and into no hidden directory. What exists in `to`,
- * does not fit or cannot be copied is left out. */
+ * It looks only at the TC_ADOPT_NEAREST entries that are least deep, and into no hidden directory and none of
+ * turncoat's. What exists in `to`, does not fit or cannot be copied is left out. */
 void tc_adopt_nearest(const char *from, const char *to, uint64_t bytes_max);
 
 /* Creates the file `to` with this mode and the contents of `from`. TC_EIO, also if it exists; a part may remain. */

@@ -54,10 +54,13 @@ const struct tc_run_outcome *tc_triage_run(struct tc_run_request request, struct
 
 json_t *tc_triage_describe_finding(const struct tc_outcome_finding *f)
 {
-    return json_pack("{s:o, s:o, s:o, s:b, s:s, s:o, s:o, s:o, s:b, s:i}", "id", tc_json_text(f->id), "oracle",
-                     tc_json_text(f->oracle), "rule", tc_json_text(f->rule), "has_rule", f->has_rule, "property",
-                     tc_property_name(f->property), "text", tc_json_text(f->text), "because", tc_json_text(f->because),
-                     "last_words", tc_json_text(f->last_words), "without_attack", f->is_unprovoked, "mix", f->mix);
+    json_t *described =
+        json_pack("{s:o, s:o, s:o, s:b, s:s, s:o, s:o, s:o, s:b, s:i}", "id", tc_json_text(f->id), "oracle",
+                  tc_json_text(f->oracle), "rule", tc_json_text(f->rule), "has_rule", f->has_rule, "property",
+                  tc_property_name(f->property), "text", tc_json_text(f->text), "because", tc_json_text(f->because),
+                  "last_words", tc_json_text(f->last_words), "without_attack", f->is_unprovoked, "mix", f->mix);
+    tc_json_set_text(described, "follows", f->follows);
+    return described;
 }
 
 json_t *tc_triage_describe_run(const struct tc_run_outcome *outcome)

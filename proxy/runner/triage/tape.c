@@ -60,7 +60,7 @@ json_t *tc_tape_list_findings(const struct tc_trial_result *result, const char *
     if (result->summary.status == TC_VIOLATED)
         tc_judge_list_causes(result->judge, TC_VIOLATED, &causes);
     for (uint32_t i = 0; i < causes.count; i++) {
-        tc_outcome_copy_finding(causes.items[i], &finding);
+        tc_outcome_copy_cause(&causes, i, &finding);
         if (!id[0] || strcmp(finding.id, id) == 0)
             json_array_append_new(findings, tc_triage_describe_finding(&finding));
     }

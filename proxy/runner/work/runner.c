@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 #define PROGRESS_NS (TC_SECOND_NS / 4)  /* between two lines of progress on a terminal */
-#define LOG_NS      (30 * TC_SECOND_NS) /* and in a log, since some CI services end a silent job */
+#define LOG_NS      (60 * TC_SECOND_NS) /* and in a log, since some CI services end a silent job */
 
 /* ---- for the sources ---- */
 

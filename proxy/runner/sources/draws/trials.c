@@ -178,10 +178,10 @@ static uint64_t choose_index(const struct tc_job *job, uint64_t run)
     return tc_greedy_index(&greedy, get_protocol(), earlier);
 }
 
-static json_t *pack_finding(const struct tc_job *job, const struct tc_finding *finding)
+static json_t *pack_finding(const struct tc_job *job, const struct tc_causes *causes, uint32_t at)
 {
     struct tc_outcome_finding flat = {0};
-    tc_outcome_copy_finding(finding, &flat);
+    tc_outcome_copy_cause(causes, at, &flat);
     return tc_sums_pack_finding(&flat, job->hints);
 }
 
@@ -196,7 +196,7 @@ static void add_violation(const struct tc_job *job, uint64_t run, const struct t
             tc_sums_add_occurrence(tally, "oracles", tc_judge_get(result->judge, i)->oracle->name, run, NULL);
     tc_judge_list_causes(result->judge, TC_VIOLATED, &causes);
     for (uint32_t i = 0; i < causes.count; i++) {
-        json_auto_t *finding = pack_finding(job, causes.items[i]);
+        json_auto_t *finding = pack_finding(job, &causes, i);
         tc_sums_add_finding(tally, tc_draws_get_strategy(job->spec, run), origin, finding);
     }
 }
@@ -218,7 +218,7 @@ static void add_run(const struct tc_job *job, uint64_t run, const struct tc_tria
         add_violation(job, run, result, tally);
     tc_judge_list_waived(result->judge, &waived);
     for (uint32_t i = 0; i < waived.count; i++) {
-        json_t *finding = pack_finding(job, waived.items[i]);
+        json_t *finding = pack_finding(job, &waived, i);
         tc_sums_add_occurrence(tally, "waived", tc_json_string(finding, "id"), run, finding);
     }
 }

@@ -276,6 +276,7 @@ bool tc_gate_classify(struct tc_gate *gate, const json_t *origin, struct tc_trac
     for (struct tc_found *found = list.items; found && found < list.items + list.count; found++) {
         const bool is_own = tried && tried->rates.is_committed && fits(tried, found, subject);
         struct tc_tracked *tracked = is_own ? tried : find_tracked(gate, found, subject);
+        found->subject = subject;
         if (tried && !tracked && is_waived(gate, found, subject))
             found->state = TC_FOUND_WAIVED;
         if (!tried || !tracked)
