@@ -71,7 +71,7 @@ function offences.judge(c, job, cell, sent)
   if cell.answer == "crashes" then
     cell.finding = cell.key == "-\trestart" and "restart" or "crash"
   elseif cell.answer == "accepted" and select(2, variants.split(cell.key)):find "&" then
-    cell.finding = "unchecked"
+    cell.finding, cell.check = "unchecked", ("%s %s"):format(job.type, cell.key:match "&(.*)")
   elseif cell.answer == "accepted" then
     cell.detail, cell.check = find_rule(c, job, cell.key, sent.genuine, sent.m)
     cell.finding = cell.detail and "forbidden"
