@@ -19,7 +19,7 @@ struct tc_found_view {
 
 /* Adds a row for each finding of a sorted list. A terminal has fewer details of the later ones, and a page folds them.
  */
-void tc_found_show(struct tc_doc *parent, const struct tc_found_list *list, const struct tc_found_view *view);
+void tc_found_show(struct tc_doc *parent, const struct tc_found_list *findings, const struct tc_found_view *view);
 /* Adds what a summary lacks about the finding that it explains: the quoted logs, what could follow, the traitors. */
 void tc_found_show_first(struct tc_doc *parent, const struct tc_found *found);
 /* Adds the findings in full to a test case or an output of JUnit: those of the case `name`, or all if that is NULL. */
