@@ -222,6 +222,8 @@ static void add_caveat(const json_t *cases, struct caveat caveat)
         }
     TC_JSON_KEYS (key, entries) {
         const json_t *listed = json_object_get(entries, key);
+        if (caveat.form == TEXTS && *key && strstr(tc_buf_get(caveat.out), key)) /* the worst run has said it */
+            continue;
         tc_buf_format(tc_summary_entry(caveat.out), "%s%s", caveat.before, key);
         if (caveat.form == NAMES)
             add_names(listed, caveat.out);
