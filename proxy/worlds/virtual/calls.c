@@ -245,7 +245,7 @@ static const struct tc_warp_call calls[] = {
     {"epoll_wait",         tc_warp_on_epoll,         .time = 3, .unit = MILLISECONDS},
     {"epoll_pwait",        tc_warp_on_epoll,         .time = 3, .unit = MILLISECONDS, .mask = 4},
     {"epoll_pwait2",       tc_warp_on_epoll,         .time = 3, .unit = TIMESPEC, .mask = 4},
-    {"poll",               tc_warp_on_poll,          .time = 2, .unit = MILLISECONDS},
+    {"poll",               tc_warp_on_poll,          .time = 2, .unit = MILLISECONDS, SHORT},
     {"ppoll",              tc_warp_on_poll,          .time = 2, .unit = TIMESPEC, .mask = 3},
     {"select",             tc_warp_on_select,        .time = 4, .unit = TIMEVAL},
     {"pselect6",           tc_warp_on_select,        .time = 4, .unit = TIMESPEC, .mask = 5},

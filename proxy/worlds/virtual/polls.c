@@ -136,7 +136,7 @@ static void read_mask(struct tc_warp_thread *t)
     t->has_wait_mask = address && tc_warp_peek(t, address, &t->wait_mask, sizeof t->wait_mask);
 }
 
-/* `watch` adds the call's descriptors; false: the kernel would refuse them. */
+/* `watch` adds the call's descriptors; false: the kernel would return at once, or refuse them. */
 static enum tc_warp_next wait_for_any(struct tc_warp_thread *t, bool (*watch)(struct tc_warp_thread *t))
 {
     if (tc_warp_read_timeout(t, FROM_NOW) <= 0)
@@ -169,7 +169,8 @@ static bool watch_epoll(struct tc_warp_thread *t)
     return (int)t->args[2] > 0 && !(epoll_ctl(copy, EPOLL_CTL_DEL, stranger, NULL) && errno == EINVAL);
 }
 
-/* `revents` is cleared now, in case the call times out. */
+/* `revents` is cleared now, in case the call times out. A poll of one descriptor only gives a read or write its
+ * timeout. Like those, it ends no turn if the descriptor is ready. */
 static bool watch_poll(struct tc_warp_thread *t)
 {
     const uint32_t count = (uint32_t)t->args[1];
@@ -182,6 +183,8 @@ static bool watch_poll(struct tc_warp_thread *t)
         has_results |= all[i].revents != 0;
         all[i].revents = 0;
     }
+    if (count == 1 && poll(t->watches, t->watch_count, 0) > 0)
+        return false;
     return !has_results || tc_warp_poke(t, t->args[0], all, count * sizeof *all);
 }
 

@@ -24,7 +24,7 @@
 #define SET(name, ...) __asm__(".set .L" #name ", %c0" : : "i"(__VA_ARGS__))
 
 /* clang-format off */
-/* Saves the registers, and goes on at .Lwake, .Loption or .Lfile, if the call may have a shortcut. */
+/* Saves the registers, and goes on at .Lwake, .Loption, .Lpoll or .Lfile, if the call may have a shortcut. */
 #define ENTER_CODE \
     "    mov .Lcalls, %%r11; cmp .Lcalls_max, %%r11; jae .Lleave\n" \
     "    cmpq $0, .Lsite; jne .Lleave\n" \
@@ -34,6 +34,7 @@
     "    movabs $" NUMBER(SHORTCUT_MARK) ", %%r9\n" \
     "    cmp $" NUMBER(SYS_futex) ", %%eax; je .Lwake\n" \
     "    cmp $" NUMBER(SYS_setsockopt) ", %%eax; je .Loption\n" \
+    "    cmp $" NUMBER(SYS_poll) ", %%eax; je .Lpoll\n" \
     "    cmp $" NUMBER(SYS_write) ", %%eax; jbe .Lfile\n" /* or read */ \
     /* sendto and recvfrom, where they are write and read */ \
     "    test %%r8, %%r8; jnz .Ltrap\n" \
@@ -112,6 +113,9 @@ __attribute__((noinline)) void tc_warp_copy_routine(uint8_t *code)
         "    mov .Lwaiter_count, %%rcx; xor %%eax, %%eax\n"
         "1:  dec %%rcx; js .Ldone; cmp .Lwaiters(,%%rcx,8), %%rdi; jne 1b\n"
         "    movq $-1, .Lwaiters(,%%rcx,8); inc %%eax; xor %%ecx, %%ecx; jmp .Lappend\n"
+
+        /* as tc_warp_on_poll, for one descriptor that is ready */
+        ".Lpoll: cmp $1, %%esi; jne .Ltrap; xor %%edx, %%edx; syscall; test %%eax, %%eax; jg .Ldone; jmp .Ltrap\n"
 
         /* as tc_warp_on_tcp_option, for the three options of keep-alive */
         ".Loption: cmp $.Ltcp, %%esi; jne .Ltrap\n"
