@@ -176,7 +176,8 @@ struct tc_warp_thread {
     struct pollfd *watches; /* copies of its descriptors, only while it waits */
     uint32_t watch_count, watch_size;
     uint32_t first_watch; /* that is polled. If it is not 0, that is an epoll set with the ones before it */
-    uint32_t looks;       /* at the watches during this wait */
+    uint32_t looks;       /* at the watches during this wait, up to a limit */
+    bool has_waited_long; /* the last time, so its next wait is expected to last, too */
 
     /* computing without a system call: busy.c */
     int64_t began_cpu_ns, probe_cpu_ns; /* real; 0: not measured since the last call */

@@ -68,6 +68,7 @@ void tc_warp_close_watches(struct tc_warp_thread *t)
     for (uint32_t i = 0; i < t->watch_count; i++)
         close(t->watches[i].fd);
     watch_total -= t->watch_count;
+    t->has_waited_long = t->looks > 0 ? t->looks >= LOOKS_MAX : t->has_waited_long;
     t->watch_count = t->first_watch = t->looks = 0;
     t->is_ready = false;
 }
@@ -99,7 +100,8 @@ void tc_warp_poll_watches(void)
     uint32_t count = 0;
     for (uint32_t i = 0; i < tc_warp.thread_count; i++) {
         struct tc_warp_thread *t = tc_warp.threads[i];
-        if (is_watched(t) && t->watch_count - t->first_watch > 1 && ++t->looks == LOOKS_MAX)
+        t->looks += is_watched(t) && t->looks <= LOOKS_MAX;
+        if (is_watched(t) && t->watch_count - t->first_watch > 1 && t->looks == (t->has_waited_long ? 2 : LOOKS_MAX))
             fold_watches(t);
         for (uint32_t k = t->first_watch; k < t->watch_count && is_watched(t); k++)
             all[count++] = t->watches[k];
