@@ -157,7 +157,7 @@ local LATER_CASES = {
   { "new-address", "names", "decisions", "spare", is_nightly = true },
   "",
   "-- The probe sends invalid messages. The hunt tries random faults, and `runs` is the number of its tries.",
-  "-- When the probe first passes, it records the replicas' reactions in the file `map`. Commit that file.",
+  "-- The first gate without a new finding records the replicas' reactions in the file `map`. Commit that file.",
   { "probe", "roles", "rules", "changes", better = PROBE_WITH_MAP },
   DEEP_HUNT,
   { "hunt", "decisions", "fields", "double_votes", entry = '{ "hunt", SETTINGS }', stands_in = true },

@@ -6,6 +6,7 @@
 #include "causes.h"
 
 #include <assert.h>
+#include <fnmatch.h>
 #include <string.h>
 
 #include "internal.h"
@@ -79,23 +80,41 @@ static bool explains(const struct tc_finding *earlier, const struct tc_finding *
     return is_wrong_history(earlier) && is_wrong_history(f);
 }
 
-/* A script sees a message when the oracles do. A halt is at the next sequence number to decide, or at the one after
- * the last that some replica has decided. A crash has its own place in the code. */
+/* Whether a step or a certificate has too few votes behind it. */
+static bool lacks_votes(const struct tc_finding *f)
+{
+    static const char *const patterns[] = {"justification/*/quorum*",
+                                           "justification/*/carried*",
+                                           "justification/*/chain*",
+                                           "justification/*-without-pre*s*",
+                                           "certificate-validity/*/too-few-signers",
+                                           "certificate-validity/*/repeated-signer"};
+    char id[TC_IDENTITY_MAX];
+    tc_finding_identify(f, id);
+    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
+        if (fnmatch(patterns[i], id, 0) == 0)
+            return true;
+    return false;
+}
+
+/* A wrong count of votes breaks each rule that counts, in whatever slot. A script sees a message when the oracles do. A
+ * halt is at the next sequence number to decide, or at the one after the last that some replica has decided. A crash
+ * has its own place in the code. */
 static bool leads_to(const struct tc_finding *earlier, const struct tc_finding *f)
 {
     const bool is_wrong_step = is_misconduct(earlier) || is_of(earlier, "certificate-validity");
     if (!is_wrong_step || earlier->group != f->group || earlier->is_unprovoked != f->is_unprovoked ||
         tc_finding_has_same_identity(earlier, f))
         return false;
+    if (lacks_votes(earlier) && lacks_votes(f))
+        return true;
     if (is_of(f, "checks"))
         return f->time_ns - earlier->time_ns <= SAME_MOMENT_NS;
     if (tc_halt_is_of_cluster(f))
         return earlier->has_sequence ? earlier->sequence + 1 >= f->undecided : earlier->undecided == f->undecided;
     const bool has_sequences = earlier->has_sequence && f->has_sequence;
-    if (f->property != TC_SAFETY || is_of(f, "crashes") ||
-        !(has_sequences ? earlier->sequence == f->sequence : is_same_slot(earlier, f)))
-        return false;
-    return !is_misconduct(f) || tc_nodeset_equal(&earlier->suspects, &f->suspects);
+    return f->property == TC_SAFETY && !is_of(f, "crashes") &&
+           (has_sequences ? earlier->sequence == f->sequence : is_same_slot(earlier, f));
 }
 
 /* A panic that a node's log shows is reported again when its process ends, and then with its place. */
@@ -181,15 +200,45 @@ void tc_judge_set_going_on(struct tc_judge *judge, bool goes_on)
     judge->env.is_past_finding = goes_on && tc_judge_must_stop(judge);
 }
 
-static bool has_forked_or_halted(const struct tc_judge *judge)
+/* ---- while the run goes on ---- */
+
+static bool has_violation(const struct tc_judge *judge, bool (*fits)(const struct tc_finding *f, struct tc_slice name),
+                          struct tc_slice name)
 {
-    for (size_t i = 0; i < judge->subscriber_count; i++)
+    for (size_t i = 0; judge->violations > 0 && i < judge->subscriber_count; i++)
         for (size_t k = 0; k < judge->subscribers[i].judgement.finding_count; k++) {
             const struct tc_finding *f = &judge->subscribers[i].findings[k];
-            if ((is_of(f, "agreement") || tc_halt_is_of_cluster(f)) && tc_judge_weigh(judge, f) == TC_VIOLATED)
+            if (tc_judge_weigh(judge, f) == TC_VIOLATED && fits(f, name))
                 return true;
         }
     return false;
+}
+
+static bool has_identity(const struct tc_finding *f, struct tc_slice name)
+{
+    char id[TC_IDENTITY_MAX];
+    tc_finding_identify(f, id);
+    return strlen(id) == name.len && memcmp(id, name.data, name.len) == 0;
+}
+
+static bool is_fork(const struct tc_finding *f, struct tc_slice name)
+{
+    return is_of(f, "agreement");
+}
+
+static bool is_fork_or_halt(const struct tc_finding *f, struct tc_slice name)
+{
+    return is_fork(f, name) || tc_halt_is_of_cluster(f);
+}
+
+bool tc_judge_has_found(const struct tc_judge *judge, const char *id, size_t len)
+{
+    return has_violation(judge, has_identity, (struct tc_slice){(const uint8_t *)id, len});
+}
+
+bool tc_judge_has_forked(const struct tc_judge *judge)
+{
+    return has_violation(judge, is_fork, (struct tc_slice){0});
 }
 
 void tc_judge_identify_first(const struct tc_judge *judge, char id[static TC_IDENTITY_MAX])
@@ -201,5 +250,6 @@ void tc_judge_identify_first(const struct tc_judge *judge, char id[static TC_IDE
 
 bool tc_judge_is_done_waiting(const struct tc_judge *judge)
 {
-    return tc_judge_must_stop(judge) && (!judge->goes_on || has_forked_or_halted(judge));
+    return tc_judge_must_stop(judge) &&
+           (!judge->goes_on || has_violation(judge, is_fork_or_halt, (struct tc_slice){0}));
 }

@@ -11,7 +11,7 @@
  * from the judge. */
 struct tc_causes {
     const struct tc_finding *items[TC_CAUSES_MAX];
-    /* For each, the first broken rule of the same slot that came before it and may be the same bug; NULL: none. */
+    /* For each, the first broken rule that came before it and may be the same bug; NULL: none. */
     const struct tc_finding *follows[TC_CAUSES_MAX];
     uint32_t count;
 };
@@ -28,6 +28,10 @@ void tc_judge_set_going_on(struct tc_judge *judge, bool goes_on);
 
 /* Writes the identity of the run's first violation, which it must have. */
 void tc_judge_identify_first(const struct tc_judge *judge, char id[static TC_IDENTITY_MAX]);
+
+/* Whether a violation so far has the identity of `len` bytes at `id`. */
+bool tc_judge_has_found(const struct tc_judge *judge, const char *id, size_t len);
+bool tc_judge_has_forked(const struct tc_judge *judge);
 
 /* Whether the run has a violation after which it waits for nothing more. */
 bool tc_judge_is_done_waiting(const struct tc_judge *judge);

@@ -34,14 +34,21 @@ struct tc_world_plan {
     /* Called when the time of `during` or `after` is over, also of an `after` that would be skipped. True: the phase
      * lasts TC_WORLD_STEP_NS longer, and then this is called again. NULL: phases are not lengthened. */
     bool (*goes_on)(void *self, enum tc_run_phase phase, uint64_t now_ns);
+    /* Called a few times in each second of the run. True: the present phase ends at once. NULL: never. */
+    bool (*is_over)(void *self);
     /* Called when a phase has ended, with the one after it. Returns the phase to go on with. NULL: always that one. */
     enum tc_run_phase (*choose_phase)(void *self, enum tc_run_phase next);
-    void *goes_on_self; /* of both */
+    void *goes_on_self; /* of all three */
 };
 
 static inline bool tc_world_goes_on(const struct tc_world_plan *plan, enum tc_run_phase phase, uint64_t now_ns)
 {
     return plan->goes_on && phase != TC_RUN_BEFORE && plan->goes_on(plan->goes_on_self, phase, now_ns);
+}
+
+static inline bool tc_world_is_over(const struct tc_world_plan *plan)
+{
+    return plan->is_over && plan->is_over(plan->goes_on_self);
 }
 
 /* The phase that is due, given the one after the present phase. */

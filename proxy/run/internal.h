@@ -122,6 +122,8 @@ void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *s
 
 /* Makes the world lengthen the phases until the claims are settled, or as the recording was. */
 void tc_run_length_plan(struct tc_run *run, struct tc_world_plan *plan);
+/* Whether the request's `until` ends the run. */
+bool tc_run_has_shown_all(const struct tc_run *run);
 /* A note on the time that was added, in `text`; NULL: less than a second. */
 const char *tc_run_length_note(const struct tc_run *run, char text[static 200]);
 

@@ -4,7 +4,10 @@
  * time and four in a live run, and at least 120 s. The attack goes on until the cluster has decided under its faults
  * or the bound is over, and for at most one bound until its premise and checks are settled. The phase after it goes
  * on until the cluster, each replica and each client have followed, or their bounds are over. A violation ends the
- * lengthening, except that a missed bound is followed up. A replay lasts as long as its recording. */
+ * lengthening, except that a missed bound is followed up. A replay lasts as long as its recording.
+ *
+ * A run ends sooner if its verdict is known: at the findings of --until, and with --known after an attack that has led
+ * to a fork, which explains all later findings. */
 #include "internal.h"
 #include "lua/host/api/script.h"
 #include "oracles/facts/pace.h"
@@ -160,11 +163,32 @@ static bool lengthen_phase(void *self, enum tc_run_phase phase, uint64_t now_ns)
     return is_longer;
 }
 
+/* A cluster that was running before needs the phase after the attack, in which it gets back its replicas. */
+bool tc_run_has_shown_all(const struct tc_run *run)
+{
+    const char *cause = run->request->until;
+    if (!cause || !run->session.judge || run->nodes.is_running)
+        return false;
+    for (; *cause; cause += strcspn(cause, "\n"), cause += *cause == '\n')
+        if (!tc_judge_has_found(run->session.judge, cause, strcspn(cause, "\n")))
+            return false;
+    return true;
+}
+
+static bool is_over(void *self)
+{
+    struct tc_run *run = self;
+    run->ends_early |= tc_run_has_shown_all(run);
+    return run->ends_early;
+}
+
 static enum tc_run_phase choose_phase(void *self, enum tc_run_phase next)
 {
     struct tc_run *run = self;
     const bool attacks = next == TC_RUN_DURING || (next == TC_RUN_BEFORE && run->scenario->phase_ns[next] == 0);
-    if (run->ends_early || (attacks && !tc_run_admit_attack(run)))
+    const bool is_settled = next == TC_RUN_AFTER && tc_known_path() && !run->nodes.is_running && run->session.judge &&
+                            tc_judge_has_forked(run->session.judge);
+    if (is_over(run) || is_settled || (attacks && !tc_run_admit_attack(run)))
         return TC_RUN_ENDED;
     return next == TC_RUN_ENDED && tc_run_again_begin(run) ? TC_RUN_DURING : next;
 }
@@ -178,6 +202,7 @@ void tc_run_length_plan(struct tc_run *run, struct tc_world_plan *plan)
         *before_ns = measuring_ns < MEASURING_MAX_NS ? measuring_ns : tc_max(*before_ns, MEASURING_MAX_NS);
     plan->is_attack_fixed = run->scenario->is_during_given || run->request->replay;
     plan->goes_on = lengthen_phase;
+    plan->is_over = is_over;
     plan->choose_phase = choose_phase;
     plan->goes_on_self = run;
 }

@@ -74,6 +74,7 @@ struct tc_run_request {
     const struct tc_decisions_header *header;
     /* Not 0: the run may end although its attack asks to begin again, and does so after this real time. */
     uint64_t attacks_real_ns;
+    const char *until;         /* causes, one on each line: the run ends once it has shown them all; or NULL */
     uint64_t prolonged_max_ns; /* not 0: the time of the run from which c:prolong has no effect */
     /* Called with `job`, perhaps in a fork, when the run may take so much more real time, because of a flood or because
      * its attack begins again; or NULL. */

@@ -53,9 +53,7 @@ static void remark_file(const json_t *map, json_t **remarks)
                                   : "");
     else if (*file && !tc_json_true(map, "compared"))
         tc_remark_add(remarks, TC_REMARK_MAP, NULL,
-                      "turncoat will record your replicas' reactions in %s once the probe finishes without a new "
-                      "finding.",
-                      file);
+                      "turncoat will record your replicas' reactions in %s once there is no new finding.", file);
 }
 
 void tc_probe_remark_map(const json_t *result, json_t **remarks)

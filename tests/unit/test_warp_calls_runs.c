@@ -291,6 +291,25 @@ static void the_seed_decides_everything(void **state)
         assert_true(strncmp(a, b, strcspn(a, "\n") + 1) != 0);
 }
 
+static void poll_often(void)
+{
+    int ends[2];
+    check_equal(pipe(ends), 0);
+    for (int i = 0; i < 1000; i++) {
+        struct pollfd writable = {ends[1], POLLOUT, 0};
+        check(poll(&writable, 1, 100) == 1 && writable.revents == POLLOUT);
+    }
+    (void)warp_lap_ns();
+    check_equal(poll(&(struct pollfd){ends[0], POLLIN, 0}, 1, 3600000), 0);
+    check_passed(WARP_HOUR);
+}
+
+static void a_poll_of_a_ready_descriptor_ends_no_turn(void **state)
+{
+    static const struct warp_case polls = WARP_CASE(poll_often);
+    assert_in_range(warp_run_case(&polls, 1)->record.turns, 1, 50);
+}
+
 /* ---- the end of a run ---- */
 
 struct ending {
@@ -494,6 +513,7 @@ int main(void)
     };
     const struct CMUnitTest others[] = {
         cmocka_unit_test(the_seed_decides_everything),
+        cmocka_unit_test(a_poll_of_a_ready_descriptor_ends_no_turn),
         cmocka_unit_test(the_hosts_result_and_error_are_returned),
         cmocka_unit_test(a_crash_of_the_host_is_reported),
         cmocka_unit_test(a_terminated_host_is_an_interruption),

@@ -267,7 +267,8 @@ static int64_t find_tier(const struct tc_gate_files *g, const struct tc_suite_ca
     return tier;
 }
 
-/* Within a tier, the first seed of every case comes before any second one. On a running cluster, the cases that get a
+/* Within a tier, the first seed of every case comes before any second one, and all tests of a case come before those
+ * of the next. On a running cluster, the cases that get a
  * validator punished follow the harmless ones. A probe is the last of all there, because its last questions may spoil
  * it. */
 static void add_seeds(const struct tc_gate_files *g, const struct tc_suite_case *c, json_t *out)
@@ -276,7 +277,8 @@ static void add_seeds(const struct tc_gate_files *g, const struct tc_suite_case 
     const int64_t turn = c->is_probe ? 2 : tc_json_true(out, "is_punishable"), tier = find_tier(g, c);
     for (uint32_t i = 0; i < e->seed_count; i++)
         add_seed(out, e->seeds_listed ? e->seeds[i] : g->seed + i, false,
-                 g->intercepts ? turn << 58 | (int64_t)(c - g->cases) << 44 | (int64_t)i << 34 : tier << 44 | i);
+                 g->intercepts ? turn << 58 | (int64_t)(c - g->cases) << 44 | (int64_t)i << 34
+                               : tier << 44 | (int64_t)i << 20 | (c - g->cases) << 1);
 }
 
 static json_t *add_case(struct tc_gate_files *g, const struct tc_suite_case *c)
@@ -312,6 +314,8 @@ static int add_suite_case(struct tc_gate_files *g, const struct tc_suite_case *c
         remark_map(g, c, out);
     for (uint32_t i = 0; c->is_probe && i < c->entry->probe_count; i++)
         tc_gate_hash_file(g, c->entry->probes[i]);
+    if (get_map(c) && access(get_map(c), F_OK) != 0 && !compares_reactions(g, c))
+        tc_json_set(out, "is_first_map", json_true());
     add_seeds(g, c, out);
     return 0;
 }

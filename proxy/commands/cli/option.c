@@ -67,13 +67,13 @@ static int add_value(int option, const char *value, const char **list, size_t *c
 
 static int add_name(struct tc_arguments *out, int option, const char *value, struct tc_error *err)
 {
-    const bool is_long = option == TC_OPTION_ASK || option == TC_OPTION_ACCEPT;
+    const bool is_long = option != TC_OPTION_REQUIRE && option != TC_OPTION_WAIVE;
     char *list = option == TC_OPTION_REQUIRE ? out->required : is_long ? out->asked : out->waived;
     const size_t used = strlen(list), size = is_long ? TC_OPTION_ASKED_MAX : TC_OPTION_NAMES_MAX;
     if (!*value || used + 1 + strlen(value) >= size)
         return tc_error_set(err, TC_EUSAGE, "--%s expects names of at most %zu bytes together, found '%.80s'",
                             tc_options[option].name, size - 2, value);
-    snprintf(list + used, size - used, "%s%s", used ? "," : "", value);
+    snprintf(list + used, size - used, "%s%s", !used ? "" : option == TC_OPTION_UNTIL ? "\n" : ",", value);
     out->values[option] = list;
     return 0;
 }
@@ -107,7 +107,7 @@ static int parse_option(struct tc_arguments *out, int argc, char *const *argv, i
         strcmp(value, "never") != 0)
         return tc_error_set(err, TC_EUSAGE, "--color expects auto, always or never, found '%s'", value);
     if (option == TC_OPTION_REQUIRE || option == TC_OPTION_WAIVE || option == TC_OPTION_ASK ||
-        option == TC_OPTION_ACCEPT)
+        option == TC_OPTION_ACCEPT || option == TC_OPTION_UNTIL)
         return add_name(out, option, value, err);
     if (option == TC_OPTION_ON_FINDING && strcmp(value, TC_SHELL_WITHHELD) == 0)
         return tc_error_set(err, TC_EUSAGE,

@@ -61,7 +61,7 @@ struct tc_arguments {
     size_t listed_count;
     /* `values` of --require and --waive point here: all that were given, with commas between them */
     char required[TC_OPTION_NAMES_MAX], waived[TC_OPTION_NAMES_MAX];
-    char asked[TC_OPTION_ASKED_MAX]; /* likewise for --ask of a probe, and --accept of a gate */
+    char asked[TC_OPTION_ASKED_MAX]; /* likewise for --ask, --accept and --until, which has line ends instead */
     const char *operands[TC_OPERANDS_MAX];
     size_t operand_count;
     const char *words[TC_SHELL_WORDS_MAX]; /* argv, as far as it fits */

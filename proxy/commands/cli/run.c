@@ -368,6 +368,7 @@ int tc_command_request(const struct tc_arguments *a, const struct tc_scenario *s
         .dir = a->values[TC_OPTION_RUN_DIR],
         .metrics = a->values[TC_OPTION_METRICS],
         .on_finding = a->values[TC_OPTION_ON_FINDING],
+        .until = a->values[TC_OPTION_UNTIL],
         .drop_logs = tc_arguments_has(a, TC_OPTION_DROP_LOGS),
         .tests_protection = tc_arguments_has(a, TC_OPTION_PROTECTION),
         .is_unrendered = tc_arguments_has(a, TC_OPTION_NO_REPORT),

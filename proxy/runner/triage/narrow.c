@@ -56,6 +56,7 @@ static bool shows_finding(struct narrowing *n, struct tc_run_request request, co
 {
     struct tc_error err = {0};
     request.dir = NULL;
+    request.until = tc_json_string(finding, "id");
     json_auto_t *run = tc_triage_describe_run(tc_triage_run(request, NULL, &err));
     n->is_stopped = err.code == TC_EINTERRUPTED || tc_job_is_stopped();
     n->has_failed = !run || n->is_stopped;

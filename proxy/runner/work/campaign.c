@@ -454,7 +454,8 @@ static void open_campaign(struct tc_runner *runner, struct tc_runner_batch *batc
                                        .is_merge = !request->host,
                                        .shard = is_whole ? 0 : request->shard,
                                        .shards = is_whole ? 1 : request->shards,
-                                       .is_partial = !is_whole && request->host && request->shards > 1};
+                                       .is_partial = !is_whole && request->host && request->shards > 1,
+                                       .follows_finding = batch->given.follows_finding};
     c->budget = (struct tc_budget){.parent = batch->entry.budget, .limit_ns = budget_ns > 0 ? (uint64_t)budget_ns : 0};
     batch->nested = c;
     advance_campaign(c);

@@ -22,7 +22,8 @@ struct tc_campaign {
     void *state;                  /* the source's own; zeroed at first */
     uint32_t jobs, shard, shards; /* a merge has the number of its shards */
     bool is_merge;
-    bool is_partial; /* other shards make a part of the tests, so it must neither record a map nor mark a fix */
+    bool is_partial;      /* other shards make a part of the tests, so it must neither record a map nor mark a fix */
+    bool follows_finding; /* as in its batch */
 
     /* The source may set these for the line of progress. */
     char progress[128];   /* in place of the numbers of tests */
@@ -86,8 +87,9 @@ struct tc_test_batch {
 
     /* Of a nested source. Without `dir` it gets OUT/FOLDER/TIME-SEED if its spec has `folder`, else its parent's. */
     const char *dir;
-    bool is_dir_made; /* by an earlier batch, so its files stay */
-    json_t *withheld; /* the secret values, by the words that stand for them; NULL: as its parent */
+    bool is_dir_made;     /* by an earlier batch, so its files stay */
+    bool follows_finding; /* its parent has a new finding already */
+    json_t *withheld;     /* the secret values, by the words that stand for them; NULL: as its parent */
 
     /* A nested source hands these on to its batches. It adds its rank to theirs. */
     enum tc_batch_need need;

@@ -278,6 +278,10 @@ void tc_live_phase_turn(struct tc_live *live)
         return;
     if (!live->phase_begun)
         begin_phases(live, now_ns);
+    if (live->phase_end_ns != TC_NEVER_NS && tc_world_is_over(&live->config.plan)) {
+        live->is_phase_cut = true;
+        live->phase_end_ns = now_ns;
+    }
     while (live->phase_end_ns <= now_ns && !live->status) {
         const bool is_in_phase = live->phase_next > TC_RUN_BEFORE;
         const enum tc_run_phase phase = (enum tc_run_phase)(is_in_phase ? live->phase_next - 1 : 0);

@@ -261,6 +261,8 @@ static void handle_event(struct tc_sim *sim, struct tc_sim_event *event)
         break;
     case TC_SIM_TICK:
         report_progress(sim);
+        if (sim->phase_begun && tc_world_is_over(&sim->config.plan))
+            tc_sim_cut_phase(sim);
         break;
     case TC_SIM_STABLE:
         check_stable(sim);

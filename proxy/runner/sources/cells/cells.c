@@ -72,11 +72,11 @@ static void continue_track(struct tc_campaign *campaign, size_t track)
         add_run(campaign, track, tc_buf_get(&argument), track == 0 && walk->plan.has_survey);
 }
 
-/* A run that has no verdict for another reason than a finding would have none the next time. */
+/* A run that has no verdict for another reason than a finding would have none the next time. --until ends a track. */
 static bool can_go_on(const json_t *outcome)
 {
     const json_t *report = json_object_get(outcome, "walk"), *excused = json_object_get(report, "excused");
-    return report &&
+    return report && !tc_json_true(report, "is_over") &&
            (tc_json_integer(outcome, "exit") == 1 || tc_json_is(excused ? excused : outcome, "status", "passed"));
 }
 

@@ -44,6 +44,9 @@ static json_t *read_walk(const json_t *result)
 {
     const json_t *premise = tc_json_find(json_object_get(result, "claims"), "name", "premise");
     json_t *walk = json_pack("{s:b}", "shows_premise", tc_json_is(premise, "outcome", "shown"));
+    for (size_t i = 0; i < json_array_size(json_object_get(result, "notes")); i++)
+        if (tc_json_note_kind(result, i) == TC_NOTE_UNTIL)
+            tc_json_set(walk, "is_over", json_true());
     tc_json_share(walk, result, "batch offers skipped lacks_offers");
     tc_json_share(walk, json_object_get(result, "experiments"), "states");
     return walk;

@@ -251,7 +251,8 @@ static json_t *advance(struct tc_campaign *campaign)
     struct tc_probing *p = campaign->state;
     if (!p->outcomes)
         begin_probe(campaign);
-    if (p->map_waits && !tc_json_find(p->lanes, "state", "busy") && json_object_size(p->shown) == 0) {
+    if (p->map_waits && !tc_json_find(p->lanes, "state", "busy") && json_object_size(p->shown) == 0 &&
+        !campaign->follows_finding) {
         p->map_waits = false;
         tc_map_begin_round(campaign);
     }

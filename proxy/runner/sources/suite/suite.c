@@ -94,6 +94,7 @@ void tc_gate_take_command(struct tc_gate *gate, const struct tc_batch_end *end, 
     TC_JSON_EACH (outcome, json_object_get(unit, "outcomes")) {
         const bool has_news =
             !tc_json_true(unit, "other") && tc_gate_show_news(gate, outcome, subject, tc_json_has(unit, "of"));
+        gate->has_news |= has_news;
         if (tc_json_is(outcome, "status", "not run"))
             tc_json_set_text(outcome, "text", tc_campaign_get_stop(gate->campaign));
         if (tc_json_true(gate->spec, "intercepts"))
@@ -160,9 +161,24 @@ static void add_unit(struct tc_gate *gate, size_t at, json_t *unit)
                                         .owner = unit,
                                         .rank = tc_json_integer(unit, "rank"),
                                         .is_everywhere = is_retry,
+                                        .follows_finding = gate->stage == TC_GATE_FIRST_MAPS && gate->has_news,
                                         .track = json_string_value(json_object_get(c, "track"))};
     const json_t *secrets = json_object_get(json_object_get(gate->spec, "withheld"), tc_json_string(c, "name"));
     tc_gate_add_command(gate, batch, secrets, NULL);
+}
+
+/* Returns whether it has added any. A shard knows only its own findings, so none of its cases waits. */
+static bool add_cases(struct tc_gate *gate)
+{
+    bool has_units = false;
+    TC_JSON_EACH (c, gate->cases) {
+        const bool waits = tc_json_true(c, "is_first_map") && gate->campaign->shards == 1;
+        TC_JSON_EACH (unit, waits == (gate->stage == TC_GATE_FIRST_MAPS) ? json_object_get(c, "plan") : NULL) {
+            add_unit(gate, c_at, unit);
+            has_units = true;
+        }
+    }
+    return has_units;
 }
 
 /* ---- the source ---- */
@@ -187,7 +203,6 @@ static int write_known(const struct tc_gate *gate, struct tc_error *err)
 static bool begin_gate(struct tc_gate *gate, struct tc_campaign *campaign)
 {
     struct tc_error err = {0};
-    bool has_units = false;
     gate->campaign = campaign;
     gate->spec = campaign->spec;
     gate->cases = json_deep_copy(json_object_get(gate->spec, "cases"));
@@ -201,12 +216,7 @@ static bool begin_gate(struct tc_gate *gate, struct tc_campaign *campaign)
     if (write_known(gate, &err) < 0)
         tc_campaign_stop(campaign, err.text);
     tc_gate_try_first(gate);
-    for (size_t at = 0; at < json_array_size(gate->cases); at++)
-        TC_JSON_EACH (unit, json_object_get(json_array_get(gate->cases, at), "plan")) {
-            add_unit(gate, at, unit);
-            has_units = true;
-        }
-    return has_units || json_object_size(gate->trials) > 0;
+    return add_cases(gate) || json_object_size(gate->trials) > 0;
 }
 
 static void classify_cases(struct tc_gate *gate)
@@ -267,8 +277,13 @@ static json_t *advance(struct tc_campaign *campaign)
     bool has_batches = false;
     if (!gate->campaign && begin_gate(gate, campaign))
         return NULL;
-    if (!gate->is_classified) {
-        gate->is_classified = true;
+    if (gate->stage == TC_GATE_CASES) {
+        gate->stage = TC_GATE_FIRST_MAPS;
+        if (add_cases(gate))
+            return NULL;
+    }
+    if (gate->stage == TC_GATE_FIRST_MAPS) {
+        gate->stage = TC_GATE_TRIALS;
         classify_cases(gate);
         has_batches = tc_gate_compare(gate);
     }

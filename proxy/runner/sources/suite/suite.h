@@ -19,6 +19,7 @@
  *   subject        is equal for cases and findings of the same replicas
  *   waivers        for each name that it waives, the place in the suite
  *   quarantine     for each metric that is held, the `place` and a `text`
+ *   is_first_map   it is to record a map, and so waits until the other cases show whether there is a new finding
  *   track          keeps compared cases together
  *   compares       "timings" or "baseline" in a case that only reports a comparison */
 #ifndef TC_RUNNER_SUITE_H
@@ -61,7 +62,8 @@ struct tc_gate {
     json_t *healthy; /* see reports/findings/logged.h */
     struct tc_found_list findings;
     struct tc_tracked *tracked; /* the first one */
-    bool is_classified;
+    bool has_news;              /* a case has a finding that no committed file excuses */
+    enum { TC_GATE_CASES, TC_GATE_FIRST_MAPS, TC_GATE_TRIALS } stage;
 };
 
 /* ---- suite.c ---- */

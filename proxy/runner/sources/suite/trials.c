@@ -1,21 +1,25 @@
 /* Makes the trials of findings, each as a nested command `run FILE`. They are counted in the order of the findings once
  * all have ended, so that the number of jobs changes nothing.
  *
- * Findings with the same attack share their trials. One shard tries a committed finding, and each shard tries what it
- * has seen itself. A merge has seen more than any shard, and so needs no further trial to call a finding absent. */
+ * Findings with the same attack share their trials, which end once they have shown them all. One shard tries a
+ * committed finding, and each shard tries what it has seen itself. A merge has seen more than any shard, and so needs
+ * no further trial to call a finding absent. */
 #include "suite.h"
 
 #include "proxy/base/files/files.h"
+#include "proxy/base/random.h"
 #include "proxy/base/worlds.h"
 #include "proxy/runner/work/plain.h"
+#include "reports/findings/known.h"
 #include "reports/page/report.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#define SEED_STEP  1000 /* between the trials of gates with neighbouring seeds */
-#define NEW_TRIED  32   /* new findings that get trials; a gate with more has other problems */
-#define FIRST_RANK (-(INT64_C(1) << 58))
+#define SEED_STEP       1000 /* between the trials of gates with neighbouring seeds */
+#define NEW_TRIED       32   /* new findings that get trials; a gate with more has other problems */
+#define UNTIL_BYTES_MAX 1000 /* so many causes rarely show in one run */
+#define FIRST_RANK      (-(INT64_C(1) << 58))
 
 static bool has_command(const struct tc_tracked *tracked, const char *command)
 {
@@ -69,6 +73,17 @@ static uint32_t hash_attack(const json_t *file)
     return (uint32_t)tc_plain_hash(attack);
 }
 
+/* Appends the causes at which the finding's trials end, one on each line. Each shard may have other findings of the
+ * attack, so there the trials are not shared. Probes and hunts end by themselves. */
+static void list_ends(const struct tc_gate *gate, const struct tc_tracked *tracked, struct tc_buf *out)
+{
+    for (const struct tc_tracked *t = gate->tracked; t && has_command(tracked, "run"); t = t->later)
+        if (t == tracked || (gate->campaign->shards == 1 && hash_attack(t->file) == hash_attack(tracked->file)))
+            tc_buf_format(out, "%s%s", out->len > 0 ? "\n" : "", tc_json_string(t->file, "cause"));
+    if (out->len >= UNTIL_BYTES_MAX)
+        tc_buf_free(out);
+}
+
 /* A committed finding begins with the seed that showed it. A new one is measured without that seed, which would make
  * it look more frequent. Returns whether it has added a batch. */
 static bool ask_for_trial(struct tc_gate *gate, struct tc_tracked *tracked, enum tc_build build, int64_t rank)
@@ -78,7 +93,10 @@ static bool ask_for_trial(struct tc_gate *gate, struct tc_tracked *tracked, enum
     const uint32_t number = tracked->next[build]++ + (!tracked->rates.is_committed && !is_base);
     const uint64_t shift = number + SEED_STEP * tc_json_seed(gate->spec);
     const uint64_t seed = tc_json_seed(tracked->file) + (number > 0 ? shift : 0);
-    (void)snprintf(track, sizeof track, "trial %08" PRIx32, hash_attack(tracked->file));
+    TC_AUTO(tc_buf) ends = {0};
+    list_ends(gate, tracked, &ends);
+    (void)snprintf(track, sizeof track, "trial %08" PRIx32,
+                   (uint32_t)tc_random_mix_text(hash_attack(tracked->file), tc_buf_get(&ends)));
     (void)snprintf(name, sizeof name, "%s, 0x%08" PRIx64 "%s", track, seed, is_base ? ", base" : "");
     json_t *trial = json_object_get(gate->trials, name);
     if (json_array_append(tracked->pending, trial) == 0)
@@ -93,6 +111,8 @@ static bool ask_for_trial(struct tc_gate *gate, struct tc_tracked *tracked, enum
         return false;
     }
     tc_json_set(trial, "words", list_trial_words(gate, tracked, trial));
+    if (ends.len > 0)
+        tc_argv_add(json_object_get(trial, "words"), "--until", tc_buf_get(&ends));
     const struct tc_test_batch batch = {.name = name,
                                         .tests = json_incref(json_object_get(trial, "words")),
                                         .take = take_trial,
@@ -178,12 +198,15 @@ static bool draft_file(struct tc_gate *gate, struct tc_tracked *tracked)
 
 /* ---- all findings ---- */
 
-/* A whole hunt as an attack is costly, so it waits whether the suite's own hunt shows its finding. An attack that may
- * get a validator punished must not precede the harmless cases. */
+/* A known finding needs no trial if a case shows it, unless its file lacks `needs`. A whole hunt as an attack is
+ * costly, so it always waits for the cases. An attack that may get a validator punished must not precede the harmless
+ * ones. */
 void tc_gate_try_first(struct tc_gate *gate)
 {
     for (struct tc_tracked *t = gate->tracked; t && !tc_json_true(gate->spec, "may_punish"); t = t->later)
-        if (tc_json_true(t->file, "can_try") && !has_command(t, "hunt"))
+        if (tc_json_true(t->file, "can_try") && !has_command(t, "hunt") &&
+            (t->needs == 0 || tc_tracked_get_state(gate, t) != TC_FOUND_KNOWN ||
+             tc_json_true(gate->spec, "intercepts")))
             ask_for_trial(gate, t, TC_BUILD_OWN, FIRST_RANK);
 }
 
@@ -215,6 +238,8 @@ bool tc_gate_try_further(struct tc_gate *gate)
             if (is_beyond || tracked->is_halted || !tc_json_true(tracked->file, "can_try") ||
                 !tc_json_has(tracked->file, "command"))
                 continue;
+            if (!tracked->rates.is_committed && has_command(tracked, "probe")) /* it was examined already */
+                tc_known_add(tc_json_string(tracked->file, "cause"));
             for (enum tc_build build = TC_BUILD_OWN; build < TC_BUILDS; build++)
                 for (uint32_t n = tc_rates_count_next(&tracked->rates, build); n > 0; n--, has_asked = true)
                     has_batches |= ask_for_trial(gate, tracked, build, 0);
