@@ -48,17 +48,25 @@ void tc_progress_take(struct tc_runner_batch *batch)
     }
 }
 
-/* A source that has made no test yet is assumed to have batches like those of the others. */
+/* The tests of a batch share the start of a cluster, so a larger batch needs less time for each. A source that has made
+ * no test yet is assumed to have batches like those of the others. */
+static double estimate_seconds(const struct tc_runner_batch *batch)
+{
+    const struct tc_progress *own = &batch->parent->progress, *all = &batch->parent->runner->progress;
+    if (own->tests > 0)
+        return own->seconds * sqrt((double)count_tests(batch) / (double)own->tests / (double)own->batches);
+    return all->batches > 0 && batch->is_planned ? all->seconds / (double)all->batches : 0;
+}
+
 static struct outlook look_ahead(const struct tc_runner_campaign *c, uint64_t now_ns)
 {
-    const struct tc_progress *own = &c->progress, *all = &c->runner->progress;
+    const struct tc_progress *own = &c->progress;
     const double test_s = own->tests > 0 ? own->seconds / (double)own->tests : 0;
-    const double batch_s = all->batches > 0 ? all->seconds / (double)all->batches : 0;
     struct outlook sum = {c->open_tests + c->campaign.later_tests, test_s * (double)c->campaign.later_tests, NULL};
     for (const struct tc_runner_batch *batch = LIST_FIRST(&c->batches); batch; batch = LIST_NEXT(batch, link)) {
         const bool runs = batch->entry._state == TC_ENTRY_RUNNING;
         const struct outlook nested = batch->nested ? look_ahead(batch->nested, now_ns) : (struct outlook){0};
-        const double whole_s = own->tests > 0 ? test_s * (double)count_tests(batch) : batch_s * batch->is_planned;
+        const double whole_s = estimate_seconds(batch);
         sum.tests += nested.tests;
         sum.seconds += nested.seconds + MAX(whole_s - (runs ? (double)(now_ns - batch->entry._began_ns) / 1e9 : 0), 0);
         sum.oldest = runs || nested.oldest ? batch : sum.oldest;
