@@ -60,7 +60,7 @@ struct tc_rate {
     X(logged)     /* warnings that healthy runs lack, with "\n" between them */                                        \
     X(repeat)     /* the command line of its shortest attack, whose result has the same id */                          \
     X(directory)  /* of a run that shows it, from the current directory */                                             \
-    X(follows)    /* the id of a broken rule that came before it in the same slot of a run */                          \
+    X(follows)    /* the id of a broken rule that has led to it in a run */                                            \
     X(lacks)      /* for an accepted message: the check that would have refused it, such as "votes value" */           \
     X(led_to)     /* likewise: the id of what an oracle then found */                                                  \
     X(group)      /* in a gate: the name of the entry that it belongs to (groups.h) */                                 \

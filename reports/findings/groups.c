@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define AFTER_RESTART "/after-restart"
+
 /* The missing checks (lua/probe_prelude.lua) by which a replica breaks a rule, although it follows the rule itself. */
 static const struct {
     const char *id, *checks;
@@ -65,6 +67,25 @@ static bool has_followed(const struct tc_found *found, const struct tc_found *ot
     return is_equal(&found->follows, &other->id) && (!found->came_alone || is_rule);
 }
 
+static bool has_forgotten(const struct tc_found *found)
+{
+    const char *id = tc_buf_get(&found->id);
+    return found->harm == TC_HARM_SAFETY && (strstr(id, AFTER_RESTART) || strcmp(id, "durability/broken-promise") == 0);
+}
+
+/* A rule that a replica breaks without a restart needs no further reason to be broken after one. */
+static bool needs_no_restart(const struct tc_found *found, const struct tc_found *other)
+{
+    return has_forgotten(found) && other->id.len > 0 && tc_has_prefix(tc_buf_get(&found->id), other->id.data) &&
+           strcmp(found->id.data + other->id.len, AFTER_RESTART) == 0;
+}
+
+/* A replica that forgets what it has sent breaks another rule with each seed. */
+static bool has_same_amnesia(const struct tc_found *found, const struct tc_found *other)
+{
+    return has_forgotten(found) && has_forgotten(other);
+}
+
 /* What this commit has introduced must not hide in an older entry. */
 static bool may_join(const struct tc_found *a, const struct tc_found *b)
 {
@@ -77,7 +98,7 @@ static bool may_join(const struct tc_found *a, const struct tc_found *b)
 static uint32_t find_reason(const struct tc_found_list *list, uint32_t at)
 {
     static bool (*const tests[])(const struct tc_found *, const struct tc_found *) = {
-        is_same_question, is_same_check, was_led_to, is_effect, has_followed};
+        is_same_question, is_same_check, was_led_to, needs_no_restart, is_effect, has_followed, has_same_amnesia};
     const struct tc_found *found = &list->items[at];
     for (size_t k = 0; found->harm != TC_HARM_CRASH && k < sizeof tests / sizeof *tests; k++)
         for (uint32_t i = 0; i < list->count; i++)

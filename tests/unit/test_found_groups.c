@@ -144,6 +144,18 @@ static void rules_that_follow_each_other_are_one_entry(void **state)
                    "fork[a][b]");
 }
 
+static void rules_that_are_broken_after_restarts_are_one_entry(void **state)
+{
+    expect_entries((const struct sighting[]){{TC_HARM_SAFETY, .id = "vote/after-restart"},
+                                             {TC_HARM_SAFETY, .id = "proposal/after-restart"},
+                                             {TC_HARM_SAFETY, .id = "lock"},
+                                             {TC_HARM_SAFETY, .id = "lock/after-restart"},
+                                             {TC_HARM_HALT, .id = "halt"},
+                                             {TC_HARM_HALT, .id = "halt/after-restart"},
+                                             {0}},
+                   "vote/after-restart[proposal/after-restart] lock[lock/after-restart] halt halt/after-restart");
+}
+
 static void a_changed_reaction_heads_no_group(void **state)
 {
     expect_entries((const struct sighting[]){{TC_HARM_FORGERY, .id = "changed/first", .lacks = "signature"},
@@ -163,6 +175,7 @@ int main(void)
         cmocka_unit_test(a_regression_or_a_failed_check_hides_in_no_entry),
         cmocka_unit_test(two_programs_have_two_entries),
         cmocka_unit_test(rules_that_follow_each_other_are_one_entry),
+        cmocka_unit_test(rules_that_are_broken_after_restarts_are_one_entry),
         cmocka_unit_test(a_changed_reaction_heads_no_group),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,9 +7,9 @@
  *   zoo --without BUG …    leaves one bug out
  *   zoo --performance S    the greedy search for what slows each protocol down most, over S seeds
  *   zoo --correct N        N runs of each correct protocol under each strategy: no violation
- *   zoo --identities NAME  the identities of the bugs of this protocol or model; --first-run N skips runs
- *   zoo --rows             bug, protocol and number of replicas of each row
- *   zoo --show SEED INDEX  one run (with one --strategy and one --bug), and its violations */
+ *   zoo --identities NAME  the identities of the bugs of this protocol or model; --first-runs N,N,… skips runs of each
+ * seed zoo --rows             bug, protocol and number of replicas of each row zoo --show SEED INDEX  one run (with one
+ * --strategy and one --bug), and its violations */
 #include "zoo.h"
 
 #include <stdio.h>
@@ -61,8 +61,8 @@ static void read_options(int argc, char **argv, struct zoo_options *o)
             o->decisions = number(value);
         else if (strcmp(name, "--first") == 0)
             o->first = number(value);
-        else if (strcmp(name, "--first-run") == 0)
-            o->first_run = number(value);
+        else if (strcmp(name, "--first-runs") == 0)
+            o->first_runs = value;
         else if (strcmp(name, "--identities") == 0)
             o->identities = value;
         else if (strcmp(name, "--performance") == 0) {

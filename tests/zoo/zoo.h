@@ -23,8 +23,9 @@ struct zoo_options {
     const char *strategies[ZOO_NAMES_MAX], *bugs[ZOO_NAMES_MAX], *protocols[ZOO_NAMES_MAX];
     const char *without[ZOO_NAMES_MAX];
     const char *identities; /* a protocol or model; NULL: another mode */
+    const char *first_runs; /* for each seed, the first run to make, with commas between them; NULL: 0 */
     size_t strategy_count, bug_count, protocol_count, without_count;
-    uint64_t seeds, runs, decisions, first, first_run, correct, show_seed, show_index;
+    uint64_t seeds, runs, decisions, first, correct, show_seed, show_index;
     double seconds, look; /* look: seconds of the first pass; 0: there is only one pass */
     bool show, any_scope, first_find, performance, rows;
 };

@@ -1,28 +1,35 @@
-/* Prints the identities that each seeded bug gets with each seed. tests/zoo/identities evaluates these rows. */
+/* Prints the identities that each seeded bug gets with each seed, and how many entries a gate would make of them all.
+ * tests/zoo/identities evaluates these rows. */
 #include "zoo.h"
 
-#include "oracles/judge/causes.h"
 #include "proxy/protocol/registry/registry.h"
+#include "reports/findings/groups.h"
+#include "reports/page/found_run.h"
+#include "reports/record/recorder_parts.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #define STRATEGIES 3
 
-/* False: the run has no violation. */
-static bool print_run(struct tc_trial *trial, const char *protocol, const char *bug, uint64_t seed, uint64_t index)
+/* Also adds its findings to the list. False: the run has no violation. */
+static bool print_run(struct tc_trial *trial, const char *protocol, const char *bug, uint64_t seed, uint64_t index,
+                      struct tc_found_list *list)
 {
     struct tc_trial_result result;
-    struct tc_causes causes;
-    char id[TC_IDENTITY_MAX];
     zoo_run(trial, seed, index, &result);
     if (result.summary.status != TC_VIOLATED)
         return false;
-    tc_judge_list_causes(result.judge, TC_VIOLATED, &causes);
+    json_auto_t *causes = tc_evidence_list_causes(result.judge, &result.summary);
     printf("%s\t%s\t%" PRIu64 "\t%" PRIu64, protocol, bug, seed, index);
-    for (uint32_t i = 0; i < causes.count; i++) {
-        tc_finding_identify(causes.items[i], id);
-        printf("\t%s", id);
+    TC_JSON_EACH (cause, causes) {
+        struct tc_found found = {.harm = tc_found_harm(cause)};
+        tc_buf_add(&found.id, tc_json_string(cause, "id"));
+        tc_buf_add(&found.name, tc_json_string(cause, "id"));
+        tc_buf_add(&found.follows, tc_json_string(cause, "follows"));
+        tc_found_add(list, &found);
+        printf("\t%s", tc_json_string(cause, "id"));
     }
     printf("\n");
     return true;
@@ -35,18 +42,23 @@ static void hunt_bug(const struct zoo_options *options, const struct tc_scenario
     const char *protocol = scenario->cluster.protocol;
     struct tc_trial *trials[STRATEGIES];
     size_t count = 0;
+    char *first_runs = (char *)options->first_runs;
+    TC_AUTO(tc_found_list) list = {0};
     for (size_t i = 0; i < STRATEGIES; i++) {
         const struct tc_adversary_class *strategy = tc_adversary_find(strategies[i]);
         if (!tc_adversary_cannot(strategy, tc_protocol_find(protocol)))
             trials[count++] = zoo_open_trial(options, scenario, strategy, tc_bug_bit_of(protocol, bug));
     }
     for (uint64_t seed = options->first; count > 0 && seed < options->first + options->seeds; seed++) {
-        uint64_t index = options->first_run;
-        while (index < options->runs && !print_run(trials[(seed + index) % count], protocol, bug, seed, index))
+        uint64_t index = first_runs ? strtoull(first_runs + (*first_runs == ','), &first_runs, 10) : 0;
+        while (index < options->runs && !print_run(trials[(seed + index) % count], protocol, bug, seed, index, &list))
             index++;
         if (index == options->runs)
             printf("%s\t%s\t%" PRIu64 "\t%" PRIu64 "\n", protocol, bug, seed, index);
     }
+    tc_found_sort(&list);
+    tc_found_group(&list);
+    printf("%s\t%s\tentries\t%" PRIu32 "\n", protocol, bug, tc_found_count_entries(&list));
     for (size_t i = 0; i < count; i++)
         tc_trial_free(trials[i]);
 }
