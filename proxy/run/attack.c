@@ -283,6 +283,8 @@ void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *s
                                      .exit_code = exit_code,
                                      .virtual_record = run->virtual_record};
     end->earlier = run->again.earlier;
+    end->skips_after = run->skips_after;
+    snprintf(end->until, sizeof end->until, "%s", run->until_shown ? run->until_shown : "");
     memcpy(end->added_ns, run->added_ns, sizeof end->added_ns);
     snprintf(end->verdict, sizeof end->verdict, "%s", tc_status_name(summary->status));
     if (summary->first) {

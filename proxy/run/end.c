@@ -190,8 +190,8 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
     tc_run_signatures_report(run, info);
     tc_run_note(info, TC_NOTE_HEALTH, tc_health_note(run->session.metrics, health));
     tc_run_note(info, TC_NOTE_UNKNOWN_WAIVERS, tc_judge_unknown_waivers(run->session.judge, waivers));
-    if (tc_run_has_shown_all(run))
-        tc_run_note(info, TC_NOTE_UNTIL, "the run ended at the finding that it was to repeat");
+    if (run->until_shown)
+        tc_run_note(info, TC_NOTE_UNTIL, "--until has ended the run, so the rest of its attack was not made");
     tc_run_note(info, TC_NOTE_LENGTHENED, tc_run_length_note(run, added));
     if (run->world->describe_trace)
         tc_run_note(info, request->world->has_wire ? TC_NOTE_TRACE_GAP : TC_NOTE_NO_TRACE,

@@ -62,6 +62,8 @@ struct tc_run {
     uint64_t prolonged_ns;                   /* the part of the attack's that its script asked for */
     uint64_t max_wait_ns;                    /* the limit of the rest; 0 until it is needed */
     bool ends_early;                         /* no phase follows the present one */
+    bool skips_after;                        /* so the attack was the last one */
+    const char *until_shown;                 /* the causes at which the run was cut; borrowed; NULL: it was not */
     bool is_upgrade_broken;                  /* the second program does not start on fresh files either */
     uint64_t planned_ns;                     /* tc_loop_clock_ns when the plan for a running cluster was made */
     bool is_restored;                        /* a running cluster is as it was */
@@ -122,8 +124,6 @@ void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *s
 
 /* Makes the world lengthen the phases until the claims are settled, or as the recording was. */
 void tc_run_length_plan(struct tc_run *run, struct tc_world_plan *plan);
-/* Whether the request's `until` ends the run. */
-bool tc_run_has_shown_all(const struct tc_run *run);
 /* A note on the time that was added, in `text`; NULL: less than a second. */
 const char *tc_run_length_note(const struct tc_run *run, char text[static 200]);
 

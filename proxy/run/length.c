@@ -163,32 +163,44 @@ static bool lengthen_phase(void *self, enum tc_run_phase phase, uint64_t now_ns)
     return is_longer;
 }
 
-/* A cluster that was running before needs the phase after the attack, in which it gets back its replicas. */
-bool tc_run_has_shown_all(const struct tc_run *run)
+static bool has_found_all(const struct tc_judge *judge, const char *causes)
 {
-    const char *cause = run->request->until;
-    if (!cause || !run->session.judge || run->nodes.is_running)
-        return false;
-    for (; *cause; cause += strcspn(cause, "\n"), cause += *cause == '\n')
-        if (!tc_judge_has_found(run->session.judge, cause, strcspn(cause, "\n")))
+    for (const char *at = causes; *at; at += strcspn(at, "\n"), at += *at == '\n')
+        if (!tc_judge_has_found(judge, at, strcspn(at, "\n")))
             return false;
-    return true;
+    return *causes != '\0';
 }
 
+/* A cluster that was running before needs the phase after the attack, in which it gets back its replicas. */
+static bool may_end_early(const struct tc_run *run)
+{
+    return run->session.judge && !run->nodes.is_running;
+}
+
+/* A replay ends at the same findings as its recording, and goes on if it lacks them. */
 static bool is_over(void *self)
 {
     struct tc_run *run = self;
-    run->ends_early |= tc_run_has_shown_all(run);
-    return run->ends_early;
+    const char *until =
+        run->request->until || !run->request->lengths ? run->request->until : run->request->lengths->until;
+    if (until && may_end_early(run) && has_found_all(run->session.judge, until))
+        run->until_shown = until;
+    return run->until_shown != NULL;
+}
+
+static bool is_verdict_known(const struct tc_run *run)
+{
+    if (run->request->lengths)
+        return run->request->lengths->skips_after && tc_judge_must_stop(run->session.judge);
+    return tc_known_path() && tc_judge_has_forked(run->session.judge);
 }
 
 static enum tc_run_phase choose_phase(void *self, enum tc_run_phase next)
 {
     struct tc_run *run = self;
     const bool attacks = next == TC_RUN_DURING || (next == TC_RUN_BEFORE && run->scenario->phase_ns[next] == 0);
-    const bool is_settled = next == TC_RUN_AFTER && tc_known_path() && !run->nodes.is_running && run->session.judge &&
-                            tc_judge_has_forked(run->session.judge);
-    if (is_over(run) || is_settled || (attacks && !tc_run_admit_attack(run)))
+    run->skips_after = next == TC_RUN_AFTER && (run->ends_early || (may_end_early(run) && is_verdict_known(run)));
+    if (is_over(run) || run->ends_early || run->skips_after || (attacks && !tc_run_admit_attack(run)))
         return TC_RUN_ENDED;
     return next == TC_RUN_ENDED && tc_run_again_begin(run) ? TC_RUN_DURING : next;
 }

@@ -43,6 +43,8 @@ static void handle_observation(void *self, const struct tc_observation *original
     struct tc_run *run = self;
     struct tc_observation full;
     const struct tc_observation *observation = explain_full_disk(run, original, &full);
+    if (run->until_shown && observation->kind == TC_OBS_CHECK) /* a script's last checks expect a whole attack */
+        return;
     if (run->request->world->has_wire)
         tc_run_check(&run->checks, observation);
     if (run->checks.mistake)

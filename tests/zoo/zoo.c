@@ -7,9 +7,9 @@
  *   zoo --without BUG …    leaves one bug out
  *   zoo --performance S    the greedy search for what slows each protocol down most, over S seeds
  *   zoo --correct N        N runs of each correct protocol under each strategy: no violation
- *   zoo --identities NAME  the identities of the bugs of this protocol or model; --first-runs N,N,… skips runs of each
- * seed zoo --rows             bug, protocol and number of replicas of each row zoo --show SEED INDEX  one run (with one
- * --strategy and one --bug), and its violations */
+ *   zoo --identities NAME  the identities of the bugs of this protocol or model; --first-runs N,N skips runs
+ *   zoo --rows             bug, protocol and number of replicas of each row
+ *   zoo --show SEED INDEX  one run (with one --strategy and one --bug), and its violations */
 #include "zoo.h"
 
 #include <stdio.h>

@@ -53,12 +53,16 @@ struct tc_earlier_attacks {
     uint64_t added_ns[TC_EARLIER_ATTACKS_MAX][TC_RUN_PHASE_COUNT];
 };
 
+#define TC_DECISIONS_UNTIL_MAX 4096 /* bytes */
+
 /* The last line: the results. */
 struct tc_decisions_end {
     uint64_t decisions, observations;
     uint64_t hash;                         /* of all observations and decisions, including messages */
     uint64_t added_ns[TC_RUN_PHASE_COUNT]; /* by how much the phases were lengthened */
     struct tc_earlier_attacks earlier;
+    char until[TC_DECISIONS_UNTIL_MAX]; /* the causes at which the run was cut, as in tc_run_request; "": it was not */
+    bool skips_after;                   /* its verdict was known when the attack ended */
     int exit_code;
     char verdict[32], oracle[TC_NAME_MAX], rule[96]; /* oracle, rule: of the first violation; "": none */
     const struct tc_virtual *virtual_record;         /* NULL: none */

@@ -119,6 +119,9 @@ static void read_end(struct tc_decisions_reader *r, const json_t *line)
     end->hash = tc_decisions_hash(r, line, "hash");
     read_lengths(r, line, end->added_ns);
     read_earlier(r, json_object_get(line, "earlier"));
+    if (json_object_get(line, "until"))
+        tc_decisions_text(r, line, "until", end->until, sizeof end->until);
+    end->skips_after = json_is_true(json_object_get(line, "skips_after"));
     tc_decisions_text(r, line, "verdict", end->verdict, sizeof end->verdict);
     tc_decisions_text(r, line, "oracle", end->oracle, sizeof end->oracle);
     tc_decisions_text(r, line, "rule", end->rule, sizeof end->rule);

@@ -100,6 +100,10 @@ void tc_decisions_end_line(struct tc_buf *out, const struct tc_decisions_end *en
         tc_buf_format(out, "%s{\"added_during_ns\":%" PRIu64 ",\"added_after_ns\":%" PRIu64 "}%s",
                       i == 0 ? ",\"earlier\":[" : ",", end->earlier.added_ns[i][TC_RUN_DURING],
                       end->earlier.added_ns[i][TC_RUN_AFTER], i + 1 == end->earlier.count ? "]" : "");
+    if (end->until[0])
+        tc_buf_json_text(out, "until", end->until);
+    if (end->skips_after)
+        tc_buf_json_bool(out, "skips_after", true);
     if (end->virtual_record)
         add_virtual(out, end->virtual_record);
     tc_buf_add(out, "}\n");

@@ -240,7 +240,8 @@ static void begin_probe(struct tc_campaign *campaign)
     struct tc_probing *p = campaign->state;
     const json_t *map = json_object_get(campaign->spec, "map");
     *p = (struct tc_probing){.outcomes = json_object(), .shown = json_object(), .groups = json_array()};
-    p->map_waits = tc_json_true(map, "is_first") && !tc_json_true(map, "updates") && campaign->shards == 1;
+    p->map_waits = tc_json_true(map, "is_first") && !tc_json_true(map, "updates") && campaign->shards == 1 &&
+                   json_array_size(json_object_get(campaign->spec, "questions")) > 0;
     if (map && !p->map_waits)
         tc_map_begin_round(campaign);
     tc_questions_begin(campaign);

@@ -8,6 +8,7 @@
 
 #include "proxy/base/files/files.h"
 #include "proxy/base/random.h"
+#include "proxy/base/words.h"
 #include "proxy/base/worlds.h"
 #include "proxy/runner/work/plain.h"
 #include "reports/findings/known.h"
@@ -74,11 +75,14 @@ static uint32_t hash_attack(const json_t *file)
 }
 
 /* Appends the causes at which the finding's trials end, one on each line. Each shard may have other findings of the
- * attack, so there the trials are not shared. Probes and hunts end by themselves. */
+ * attack, so there they end at its own. Probes and hunts end by themselves. A known finding ends no trial, since it
+ * would hide a new one behind it. */
 static void list_ends(const struct tc_gate *gate, const struct tc_tracked *tracked, struct tc_buf *out)
 {
-    for (const struct tc_tracked *t = gate->tracked; t && has_command(tracked, "run"); t = t->later)
-        if (t == tracked || (gate->campaign->shards == 1 && hash_attack(t->file) == hash_attack(tracked->file)))
+    const bool is_known = tc_tracked_get_state(gate, tracked) == TC_FOUND_KNOWN && !tracked->rates.is_single;
+    const uint32_t attack = hash_attack(tracked->file);
+    for (const struct tc_tracked *t = gate->tracked; t && !is_known && has_command(tracked, "run"); t = t->later)
+        if (t == tracked || (gate->campaign->shards == 1 && hash_attack(t->file) == attack))
             tc_buf_format(out, "%s%s", out->len > 0 ? "\n" : "", tc_json_string(t->file, "cause"));
     if (out->len >= UNTIL_BYTES_MAX)
         tc_buf_free(out);
@@ -198,15 +202,39 @@ static bool draft_file(struct tc_gate *gate, struct tc_tracked *tracked)
 
 /* ---- all findings ---- */
 
-/* A known finding needs no trial if a case shows it, unless its file lacks `needs`. A whole hunt as an attack is
- * costly, so it always waits for the cases. An attack that may get a validator punished must not precede the harmless
- * ones. */
+/* Whether the case makes the finding's attack, alone or among other points or questions. */
+static bool has_attack(const json_t *c, const struct tc_tracked *tracked)
+{
+    static const char *const parts[] = {"point=", "cells=", "--arg", NULL};
+    const json_t *words = json_object_get(c, "words");
+    TC_JSON_EACH (word, json_object_get(tracked->file, "command")) {
+        bool is_there =
+            tc_has_any_prefix(json_string_value(word), parts) || (word_at > 0 && has_command(tracked, "probe"));
+        TC_JSON_EACH (own, words)
+            is_there |= json_equal(own, word);
+        if (!is_there)
+            return false;
+    }
+    return json_array_size(json_object_get(c, "plan")) > 0 &&
+           tc_json_is(c, "subject", tc_json_string(tracked->file, "subject"));
+}
+
+/* A known finding waits whether such a case shows it, unless its file lacks `needs`, or that case may be in another
+ * shard. A whole hunt as an attack is costly, so it always waits. */
+static bool waits_for_cases(const struct tc_gate *gate, const struct tc_tracked *tracked)
+{
+    bool is_in_case = false;
+    TC_JSON_EACH (c, gate->cases)
+        is_in_case |= has_attack(c, tracked);
+    return has_command(tracked, "hunt") || (is_in_case && tracked->needs != 0 && gate->campaign->shards == 1 &&
+                                            tc_tracked_get_state(gate, tracked) == TC_FOUND_KNOWN);
+}
+
+/* An attack that may get a validator punished must not precede the harmless cases. */
 void tc_gate_try_first(struct tc_gate *gate)
 {
     for (struct tc_tracked *t = gate->tracked; t && !tc_json_true(gate->spec, "may_punish"); t = t->later)
-        if (tc_json_true(t->file, "can_try") && !has_command(t, "hunt") &&
-            (t->needs == 0 || tc_tracked_get_state(gate, t) != TC_FOUND_KNOWN ||
-             tc_json_true(gate->spec, "intercepts")))
+        if (tc_json_true(t->file, "can_try") && !waits_for_cases(gate, t))
             ask_for_trial(gate, t, TC_BUILD_OWN, FIRST_RANK);
 }
 
