@@ -70,7 +70,7 @@ static void test_verdicts_agree_in_summary_and_junit(void **state)
         {"'status':'new'", "", NULL, 0, "adds:\n                 round_change.certificate.votes[].signature"},
         {"'status':'gone','answer':null", "", NULL, 0, "No longer in the messages: round_change."},
         {"'status':'new'", "'compared':false,'written':true", NULL, 0, "what to do     Commit turncoat/reactions.tsv"},
-        {"'status':'new'", "'compared':false", CRASH, 1, "once the probe finishes"},
+        {"'status':'new'", "'compared':false", CRASH, 1, "once there is no new finding"},
         {SAME ",'type':'-','answer':'unreached'", "", NULL, 0, "did not reach: prepared"},
         {OPEN, "", NULL, 3, "could not check the reaction to a round change"},
         {OPEN ",'before':null", "", NULL, 0, "1 open"},
