@@ -75,12 +75,22 @@ local proposer_seal = signature {
   end,
 }
 
--- BLS seals are neither verified nor made.
-local commit_seal = signature {
-  name = "seal",
-  over = function(m) return keccak(m.commit.hash .. "\2") end,
-  read = function(m) return #m.commit.seal ~= BLS_SEAL_BYTES and m.commit.seal or nil end,
-  write = function(m, c) m.commit.seal = c.signature end,
+-- The genesis chooses the scheme of the seals, and a seal's length tells it.
+local function describe_seal(name, is_bls)
+  return {
+    name = name,
+    over = function(m)
+      local digest = keccak(m.commit.hash .. "\2")
+      return is_bls and keccak(digest) or digest -- ECDSA hashes it again by itself
+    end,
+    read = function(m) return (#m.commit.seal == BLS_SEAL_BYTES) == is_bls and m.commit.seal or nil end,
+    write = function(m, c) m.commit.seal = c.signature end,
+  }
+end
+
+local commit_seals = {
+  signature(describe_seal("seal", false)),
+  bls("G2", "BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_", describe_seal("bls_seal", true)),
 }
 
 -- Reads the plain log, and that of --json.
@@ -104,7 +114,7 @@ return protocol "polygon-edge" {
   type = "type",
   node = "address",
   sign = signature { over = without "signature", into = "signature" },
-  home = { key = "consensus/validator.key", identity = "libp2p/libp2p.key" },
+  home = { key = "consensus/validator.key", bls_key = "consensus/validator-bls.key", identity = "libp2p/libp2p.key" },
 
   leader = "who proposes", -- it depends on the validator that sealed the previous block
   quorum = function(n) return 2 * n // 3 + 1 end,
@@ -122,7 +132,7 @@ return protocol "polygon-edge" {
       carries = { ["preprepare.proof.round_changes[]"] = "round_change" },
     }),
     prepare = vote("prepare", slot, { value = "prepare.hash", named = name_value }),
-    commit = vote("commit", slot, { value = "commit.hash", named = name_value, inner = { commit_seal } }),
+    commit = vote("commit", slot, { value = "commit.hash", named = name_value, inner = commit_seals }),
     round_change = view_change(slot, {
       carries = { ["round_change.proof.preprepare"] = "preprepare", ["round_change.proof.prepares[]"] = "prepare" },
     }),

@@ -134,7 +134,7 @@ void tc_protocol_open_api(lua_State *L)
                                          "grpc",       "websocket", "length", "varint",      "delimited", "connection",
                                          "custom",     "proto",     "json",   "msgpack",     "layout",    "adapter",
                                          "ed25519",    "ecdsa",     "rsa",    "hmac",        "endpoint",  "call",
-                                         "bitmap",     "values",    "rlpx",   "libp2p",      "stack"};
+                                         "bitmap",     "values",    "rlpx",   "libp2p",      "stack",     "bls"};
     static const struct {
         const char *name;
         bool encodes, in_hex;

@@ -418,6 +418,9 @@ uint32_t tc_protocol_saying(struct tc_reader *r, struct tc_protocol_file *file, 
         tc_protocol_resolve_row(r, file, says);
     }
     fill_row(says, &d->rows[row]);
+    if (says->signing.is_aggregate && !says->signing.by_adapter && says->signers.count == 0)
+        tc_read_fail(r, tc_protocol_key(file, "sign").text,
+                     "sign: expected `signers` beside an aggregate of bls(…). A threshold signature needs an adapter");
     if (!r->code)
         tc_protocol_variants(r, file, table);
     tc_protocol_read_marks(r, file, table, row);

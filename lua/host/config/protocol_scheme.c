@@ -68,6 +68,25 @@ static void read_hmac(struct tc_reader *r, const struct tc_protocol_file *file, 
     lua_pop(r->L, 1);
 }
 
+/* bls("G2", "TAG", { … }) */
+static void read_bls(struct tc_reader *r, const struct tc_protocol_file *file, int table,
+                     struct tc_signature_form *form)
+{
+    size_t len = 0;
+    const char *group = lua_rawgeti(r->L, table, 1) == LUA_TSTRING ? lua_tostring(r->L, -1) : "";
+    const char *tag = lua_rawgeti(r->L, table, 2) == LUA_TSTRING ? lua_tolstring(r->L, -1, &len) : "";
+    form->scheme = TC_SIGNATURE_BLS;
+    form->placement = strcmp(group, "G1") == 0 ? TC_BLS_IN_G1 : TC_BLS_IN_G2;
+    snprintf(form->tag, sizeof form->tag, "%s", tag);
+    if ((strcmp(group, "G1") != 0 && strcmp(group, "G2") != 0) || len == 0 || len != strlen(form->tag))
+        tc_read_fail(
+            r, tc_protocol_key(file, "").text,
+            "bls: expected the group of the signatures, \"G1\" or \"G2\", and then a tag of 1 to %d characters, "
+            "as in bls(\"G2\", \"BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_\", { … })",
+            TC_BLS_TAG_MAX - 1);
+    lua_pop(r->L, 2);
+}
+
 /* What is wrong with the words together; NULL: nothing. */
 static const char *find_conflict(const struct tc_signature_form *form, bool has_two_fields)
 {
@@ -89,6 +108,8 @@ void tc_protocol_scheme(struct tc_reader *r, struct tc_protocol_file *file, int 
     const bool is_rsa = strcmp(made, "rsa") == 0;
     if (strcmp(made, "hmac") == 0)
         read_hmac(r, file, table, form);
+    if (strcmp(made, "bls") == 0)
+        read_bls(r, file, table, form);
     if (!is_rsa && strcmp(made, "ecdsa") != 0)
         return;
     form->scheme = is_rsa ? TC_SIGNATURE_RSA : TC_SIGNATURE_P256;
@@ -137,15 +158,16 @@ static void read_signature_fields(struct tc_reader *r, struct tc_protocol_file *
     lua_settop(r->L, sign);
 }
 
-static bool read_ability(struct tc_reader *r, struct tc_protocol_file *file, int sign, const char *key)
+static bool read_ability(struct tc_reader *r, struct tc_protocol_file *file, int sign, const char *key, bool is_able)
 {
     const int type = lua_getfield(r->L, sign, key);
     const bool is_set = lua_toboolean(r->L, -1);
     if (type != LUA_TNIL && type != LUA_TBOOLEAN)
         tc_read_mistake(r, tc_protocol_key(file, key).text, "true or false", -1);
     lua_pop(r->L, 1);
-    if (is_set && !tc_protocol_is_adapter(r, sign))
-        tc_read_fail(r, tc_protocol_key(file, key).text, "sign: expected `%s` only in adapter { … }", key);
+    if (is_set && !is_able)
+        tc_read_fail(r, tc_protocol_key(file, key).text, "sign: expected `%s` only in adapter { … }%s", key,
+                     strcmp(key, "aggregate") == 0 ? " or bls(…)" : "");
     return is_set;
 }
 
@@ -166,8 +188,9 @@ void tc_protocol_read_signing(struct tc_reader *r, struct tc_protocol_file *file
     signing->fill = tc_protocol_entry(r, file, sign, "fill");
     if (has_field)
         read_signature_fields(r, file, sign, signing);
-    signing->has_stranger = read_ability(r, file, sign, "stranger");
-    signing->is_aggregate = read_ability(r, file, sign, "aggregate");
+    signing->has_stranger = read_ability(r, file, sign, "stranger", signing->by_adapter);
+    signing->is_aggregate =
+        read_ability(r, file, sign, "aggregate", signing->by_adapter || signing->form.scheme == TC_SIGNATURE_BLS);
     if (signing->is_aggregate && signing->into.is_list)
         tc_read_fail(r, tc_protocol_key(file, "into").text,
                      "sign: expected one field for an aggregate signature, found a list");
@@ -185,7 +208,8 @@ void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int
         *signing = (struct tc_signing){0};
         return;
     }
-    if (!tc_read_table(r, table, "", "sign", "ed25519 { … }, ecdsa { … }, rsa { … }, hmac { … } or adapter { … }"))
+    if (!tc_read_table(r, table, "", "sign",
+                       "ed25519 { … }, ecdsa { … }, rsa { … }, bls(…), hmac { … } or adapter { … }"))
         return;
     const int sign = lua_gettop(r->L);
     const size_t len = strlen(file->where);

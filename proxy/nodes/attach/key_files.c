@@ -8,6 +8,7 @@
 #include "proxy/wire/link/identity.h"
 #include "proxy/wire/tls/tls.h"
 
+#include <dlfcn.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -116,14 +117,18 @@ void tc_run_key_check_mode(struct tc_run_nodes *nodes, uint16_t node, const char
              node, slash ? slash + 1 : path, (unsigned)st.st_mode & 07777);
 }
 
-static int add_secret(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err)
+static int add_secret(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, const char *given, bool is_bls,
+                      struct tc_error *err)
 {
     char path[TC_PATH_MAX];
     struct key_text text = {0};
     bool is_absent;
-    int rc = read_text(nodes, node->id, node->key, path, &text, &is_absent, err);
+    int rc = read_text(nodes, node->id, given, path, &text, &is_absent, err);
     if (rc == 0 && is_absent)
         tc_run_key_missing(nodes, node->id, path);
+    else if (rc == 0 && is_bls)
+        rc = tc_keyring_read_bls(nodes->session->keys, node->id, (struct tc_slice){text.bytes, text.len},
+                                 node->key_password, err);
     else if (rc == 0)
         rc = add_secret_text(nodes->session, node, (struct tc_slice){text.bytes, text.len}, err);
     if (rc == 0 && !node->key_password[0] && tc_keyring_has_secret(nodes->session->keys, node->id))
@@ -155,12 +160,36 @@ static int check_scheme(const struct tc_run_nodes *nodes, const struct tc_cluste
     return tc_keyring_check_scheme(nodes->session->keys, node->id, schemes, err);
 }
 
+/* The library lies beside the program, or in its folder below lib. It stays loaded. A protocol with a second scheme is
+ * tested without it, as with a missing key. */
+static int load_bls(struct tc_run_nodes *nodes, bool is_needed, struct tc_error *err)
+{
+    static const char advice[] = "BLS needs " TC_BLS_FILE ", which the target `bls` builds if Cargo is installed";
+    void *library = dlopen(TC_BLS_FILE, RTLD_NOW);
+    if (!library && is_needed)
+        return tc_error_set(err, TC_EUNSUPPORTED, "%s: %s", advice, dlerror());
+    if (!library)
+        snprintf(nodes->key_warning, sizeof nodes->key_warning, "%s. Its signatures are not verified or made", advice);
+    const int rc = tc_keyring_use_bls(nodes->session->keys, library ? dlsym(library, TC_BLS_SYMBOL) : NULL);
+    return rc == 0 ? 0 : tc_error_set(err, rc, "no memory for keys");
+}
+
 int tc_run_foreign_key(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err)
 {
     const char *file = nodes->scenario->cluster.path;
+    const uint32_t schemes = node->id < TC_REPLICAS_MAX ? nodes->session->protocol->key_schemes : 0;
+    const bool is_bls_alone = schemes == 1u << TC_SIGNATURE_BLS;
+    if (schemes >> TC_SIGNATURE_BLS & 1u && load_bls(nodes, is_bls_alone, err) < 0)
+        return err->code;
     if (node->public_key[0] && (add_public(nodes, node, err) < 0 || check_scheme(nodes, node, err) < 0))
         return tc_error_wrap(err, "%s:%u: public_key of replica %u", file, node->address_line, node->id);
-    if (node->key[0] && (add_secret(nodes, node, err) < 0 || check_scheme(nodes, node, err) < 0))
+    const bool is_of_bls = is_bls_alone && !node->bls_key[0];
+    if (node->key[0] && (add_secret(nodes, node, node->key, is_of_bls, err) < 0 ||
+                         (!is_bls_alone && check_scheme(nodes, node, err) < 0)))
         return tc_error_wrap(err, "%s:%u: key of replica %u (%s)", file, node->address_line, node->id, node->key);
+    if (node->bls_key[0] && tc_keyring_bls_library(nodes->session->keys) &&
+        add_secret(nodes, node, node->bls_key, true, err) < 0)
+        return tc_error_wrap(err, "%s:%u: bls_key of replica %u (%s)", file, node->address_line, node->id,
+                             node->bls_key);
     return 0;
 }

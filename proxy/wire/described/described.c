@@ -196,9 +196,11 @@ static uint32_t find_key_schemes(const struct tc_description *d)
     uint32_t schemes = 0;
     for (uint32_t i = 0; i < d->says_count; i++) {
         const struct tc_signing *signing = &d->says[i].signing;
-        if (!signing->given || signing->by_adapter || d->rows[i + 1].kind == TC_KIND_REQUEST)
-            continue;
-        schemes |= 1u << signing->form.scheme;
+        if (signing->given && !signing->by_adapter && d->rows[i + 1].kind != TC_KIND_REQUEST)
+            schemes |= 1u << signing->form.scheme;
+        for (uint32_t k = 0; k < d->rows[i + 1].inner_count; k++)
+            if (d->says[i].inner[k].signing.form.scheme == TC_SIGNATURE_BLS) /* it has a key of its own */
+                schemes |= 1u << TC_SIGNATURE_BLS;
     }
     return schemes;
 }

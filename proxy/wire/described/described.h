@@ -83,7 +83,7 @@ struct tc_signing {
     bool given;
     bool is_common;    /* that of the whole protocol: messages without its field are not signed */
     bool by_adapter;   /* the user's program signs and verifies, and `form` is not used */
-    bool is_aggregate; /* the adapter makes this one signature of those of a quorum */
+    bool is_aggregate; /* this one signature is made of those of a quorum */
     bool has_stranger; /* the adapter has a key that is no replica's */
     struct tc_signature_form form;
     struct tc_term over;   /* the signed bytes */
@@ -351,7 +351,7 @@ struct tc_description {
     struct tc_signature_form request_form;
     /* Patterns of files below a replica's `home`, for entries that the cluster file leaves out; NULL: none. */
     struct tc_home_files {
-        const char *key, *public_key, *certificate, *certificate_key, *ca, *identity;
+        const char *key, *public_key, *certificate, *certificate_key, *ca, *identity, *bls_key;
     } home;
     bool decided_by_reply;
     bool mentions_time;                       /* the file has the key `time` somewhere */

@@ -112,6 +112,12 @@ static int make_stranger(const struct tc_protocol_env *env, enum tc_signature_sc
     struct tc_error err = {0};
     *keys = tc_edit_stranger_keys(&(struct tc_edit){.env = env}, 0);
     int rc = *keys ? 0 : TC_EMEMORY;
+    if (rc == 0 && scheme == TC_SIGNATURE_BLS) {
+        uint8_t number[TC_BLS_SECRET_SIZE] = {0}; /* below the order of the group */
+        memcpy(number + 1, secret.data, sizeof number - 1);
+        rc = tc_keyring_use_bls(*keys, tc_keyring_bls_library(env->keys));
+        return rc != 0 ? rc : tc_keyring_read_bls(*keys, 0, (struct tc_slice){number, sizeof number}, NULL, &err);
+    }
     if (rc == 0 && (!env->keys || tc_keyring_foreign(env->keys) || scheme != TC_SIGNATURE_ED25519))
         rc = tc_keyring_add_foreign(*keys, 0, secret, &err);
     if (rc == 0 && scheme == TC_SIGNATURE_HMAC)

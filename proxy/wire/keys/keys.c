@@ -36,8 +36,9 @@ static void free_foreign(struct tc_foreign_keys *f)
 
 static bool has_secret(const struct tc_foreign_keys *f, uint32_t node)
 {
-    return node < TC_NODES_MAX && (f->nodes[node].has_secret || f->own[node][TC_SECRET_ANY].len > 0 ||
-                                   f->of_all.len > 0 || tc_nodeset_has(&f->paired, node));
+    return node < TC_NODES_MAX &&
+           (f->nodes[node].has_secret || f->nodes[node].bls.has_secret || f->own[node][TC_SECRET_ANY].len > 0 ||
+            f->of_all.len > 0 || tc_nodeset_has(&f->paired, node));
 }
 
 /* The keyring's foreign keys, made at the first call. NULL: out of memory. */
@@ -59,6 +60,16 @@ static struct tc_foreign_keys *open_foreign(struct tc_keyring *keys)
     }
     tc_keyring_set_foreign(keys, f, &class);
     return f;
+}
+
+int tc_keyring_use_bls(struct tc_keyring *keys, const struct tc_bls_library *library)
+{
+    struct tc_foreign_keys *f = open_foreign(keys);
+    if (!f)
+        return TC_EMEMORY;
+    f->uses_bls = true;
+    f->bls_library = library;
+    return 0;
 }
 
 /* ---- reading ---- */
@@ -100,6 +111,8 @@ static bool set_key(const struct tc_foreign_keys *f, const struct key_bytes *rea
                              : tc_curve_read_point(curve, (struct tc_slice){read->bytes, read->len}, key->points[i])))
             is_any = key->can_verify[curves[i].scheme] = true;
     }
+    if (f->uses_bls && read->is_bare && !read->is_secret)
+        is_any |= tc_bls_take_public(&key->bls, (struct tc_slice){read->bytes, read->len});
     tc_foreign_make_address(key->points[TC_CURVE_SECP256K1], key->address);
     if (is_any && read->is_secret) {
         key->has_secret = true;
@@ -295,13 +308,14 @@ int tc_keyring_add_foreign_public(struct tc_keyring *keys, uint32_t node, struct
     return tc_keyring_read_foreign(keys, node, text, NULL, true, err);
 }
 
-#define SCHEME_NAMES_SIZE 64
+#define SCHEME_NAMES_SIZE 80
 
 static void name_schemes(uint32_t schemes, char text[static SCHEME_NAMES_SIZE])
 {
     static const char *const names[TC_SIGNATURE_SCHEMES] = {
         [TC_SIGNATURE_ED25519] = "Ed25519", [TC_SIGNATURE_P256] = "P-256", [TC_SIGNATURE_SECP256K1] = "secp256k1",
-        [TC_SIGNATURE_HMAC] = "HMAC",       [TC_SIGNATURE_P384] = "P-384", [TC_SIGNATURE_RSA] = "RSA"};
+        [TC_SIGNATURE_HMAC] = "HMAC",       [TC_SIGNATURE_P384] = "P-384", [TC_SIGNATURE_RSA] = "RSA",
+        [TC_SIGNATURE_BLS] = "BLS"};
     text[0] = '\0';
     for (size_t i = 0, len = 0; i < TC_SIGNATURE_SCHEMES; i++, len = strlen(text))
         if (schemes >> i & 1u)
@@ -358,6 +372,9 @@ void tc_keyring_foreign_text(const struct tc_keyring *keys, uint32_t node, char 
     if (len > 0)
         append_key(text, false, der, (size_t)len);
     OPENSSL_free(der);
+    for (enum tc_bls_placement placement = 0; placement < TC_BLS_PLACEMENTS; placement++)
+        if (key->bls.has_point[placement])
+            append_key(text, false, key->bls.points[placement], tc_bls_key_size(placement));
 }
 
 /* Writes the form of a point that has `len` bytes. False: there is none. */
@@ -370,13 +387,29 @@ static bool write_point(const uint8_t *point, size_t size, size_t len, uint8_t n
     return true;
 }
 
+static size_t write_bls_key(const struct tc_bls_key *key, size_t len, uint8_t name[static TC_KEY_NAME_MAX])
+{
+    for (enum tc_bls_placement placement = 0; placement < TC_BLS_PLACEMENTS; placement++) {
+        const size_t size = tc_bls_key_size(placement);
+        if (key->has_point[placement] && (len == 0 || len == size)) {
+            memcpy(name, key->points[placement], size);
+            return size;
+        }
+    }
+    return 0;
+}
+
 size_t tc_keyring_foreign_name(const struct tc_keyring *keys, uint32_t node, enum tc_signature_scheme scheme,
                                size_t len, uint8_t name[static TC_KEY_NAME_MAX])
 {
     const struct tc_foreign_keys *f = tc_keyring_foreign(keys);
-    if (!f || node >= TC_NODES_MAX || !f->nodes[node].can_verify[scheme])
+    if (!f || node >= TC_NODES_MAX)
         return 0;
     const struct tc_foreign_key *key = &f->nodes[node];
+    if (scheme == TC_SIGNATURE_BLS)
+        return write_bls_key(&key->bls, len, name);
+    if (!key->can_verify[scheme])
+        return 0;
     if (scheme == TC_SIGNATURE_SECP256K1 && len == sizeof key->address) {
         memcpy(name, key->address, len);
         return len;

@@ -7,6 +7,7 @@
 #ifndef TC_KEYS_H
 #define TC_KEYS_H
 
+#include "bls.h"
 #include "fields.h"
 #include "proxy/base/arena.h"
 #include "proxy/protocol/crypto.h"
@@ -26,7 +27,8 @@ enum tc_signature_scheme {
     TC_SIGNATURE_SECP256K1, /* ECDSA over Bitcoin's curve */
     TC_SIGNATURE_HMAC,      /* HMAC-SHA256 */
     TC_SIGNATURE_P384,      /* ECDSA over NIST P-384 (secp384r1) */
-    TC_SIGNATURE_RSA        /* with keys of 512 to 8192 bits */
+    TC_SIGNATURE_RSA,       /* with keys of 512 to 8192 bits */
+    TC_SIGNATURE_BLS        /* BLS12-381; a node's key for it is kept apart from its other one */
 };
 
 enum tc_signature_hash {
@@ -55,9 +57,11 @@ struct tc_signature_form {
     uint16_t peer;               /* HMAC: the other node of the pair; TC_NODE_NONE: the secret of all */
     enum tc_secret_form secret;
     enum tc_signature_recovery recovery;
-    bool is_pss;        /* RSA: PSS, which needs a hash; else PKCS#1 v1.5 */
-    bool is_digest;     /* the bytes are a digest of `hash` already */
-    char hash_name[32]; /* one for which tc_signature_can_use is true */
+    bool is_pss;                     /* RSA: PSS, which needs a hash; else PKCS#1 v1.5 */
+    bool is_digest;                  /* the bytes are a digest of `hash` already */
+    char hash_name[32];              /* one for which tc_signature_can_use is true */
+    enum tc_bls_placement placement; /* these two: BLS alone */
+    char tag[TC_BLS_TAG_MAX];
 };
 
 /* True if the scheme can sign with this hash of hash.h. PKCS#1 v1.5 has no identifier for Keccak. */
@@ -82,11 +86,21 @@ int tc_keyring_read_foreign(struct tc_keyring *keys, uint32_t node, struct tc_sl
 int tc_keyring_add_foreign(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err);
 int tc_keyring_add_foreign_public(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err);
 
+/* From now on, public keys of 48 and 96 bytes are those of BLS. `library` is borrowed for life; with NULL, no signature
+ * of BLS is made or verified. TC_EMEMORY. */
+int tc_keyring_use_bls(struct tc_keyring *keys, const struct tc_bls_library *library);
+const struct tc_bls_library *tc_keyring_bls_library(const struct tc_keyring *keys); /* NULL: none, or no keyring */
+
+/* Reads node's secret key of BLS, also from a keystore, after its other key. TC_EKEY without the library; other errors
+ * as tc_keyring_read_foreign. */
+int tc_keyring_read_bls(struct tc_keyring *keys, uint32_t node, struct tc_slice text, const char *password,
+                        struct tc_error *err);
+
 /* 0 if node's key is of one of the `schemes`, a bit set of enum tc_signature_scheme, if that is empty or has HMAC, or
  * if it has no foreign key. Else TC_EUSAGE, with a message that names both kinds. */
 int tc_keyring_check_scheme(const struct tc_keyring *keys, uint32_t node, uint32_t schemes, struct tc_error *err);
 
-#define TC_FOREIGN_TEXT_MAX 2720 /* a key of each scheme, RSA with 8192 bits */
+#define TC_FOREIGN_TEXT_MAX 3072 /* a key of each scheme, RSA with 8192 bits */
 
 /* node's public keys as tc_keyring_add_foreign_public reads them, in hexadecimal digits; "": there is none. A secret
  * key without a format has one for each scheme. */
@@ -113,6 +127,15 @@ int tc_sign_exact(const struct tc_keyring *keys, uint32_t node, const struct tc_
 int tc_verify_exact(const struct tc_keyring *keys, uint32_t node, const struct tc_signature_form *form,
                     struct tc_slice bytes, struct tc_slice signature);
 
+/* tc_verify_exact for the sum of the BLS signatures of all `signers` over the same bytes. */
+int tc_verify_aggregate(const struct tc_keyring *keys, const struct tc_nodeset *signers,
+                        const struct tc_signature_form *form, struct tc_slice bytes, struct tc_slice signature);
+
+/* Adds up the BLS signatures that stand one behind the other in `shares`, into `arena`. TC_EMALFORMED: one is no point;
+ * TC_EKEY without the library; TC_ELIMIT. */
+int tc_aggregate_exact(const struct tc_keyring *keys, const struct tc_signature_form *form, struct tc_slice shares,
+                       struct tc_arena *arena, struct tc_slice *sum);
+
 /* Finds the first node below `n` for which the signature is valid. TC_ESIGNATURE: there is none; TC_EKEY: there is none
  * among those with a key; TC_EMEMORY. Recoverable signatures of secp256k1 take one step, others up to n. */
 int tc_recover_exact(const struct tc_keyring *keys, uint32_t n, const struct tc_signature_form *form,
@@ -121,8 +144,8 @@ int tc_recover_exact(const struct tc_keyring *keys, uint32_t n, const struct tc_
 #define TC_KEY_NAME_MAX 97 /* bytes of a point of P-384 */
 
 /* Writes node's public key of this scheme in the form that has `len` bytes: a point that is compressed, bare or behind
- * 04, an Ed25519 key, or with TC_KEY_ADDRESS_SIZE its Ethereum address. `len` 0 chooses the bare form. Returns the
- * length; 0: the node has no such key, or there is no such form. */
+ * 04, a key of Ed25519 or BLS, or with TC_KEY_ADDRESS_SIZE its Ethereum address. `len` 0 chooses the bare form. Returns
+ * the length; 0: the node has no such key, or there is no such form. */
 size_t tc_keyring_foreign_name(const struct tc_keyring *keys, uint32_t node, enum tc_signature_scheme scheme,
                                size_t len, uint8_t name[static TC_KEY_NAME_MAX]);
 

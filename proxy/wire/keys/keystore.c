@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <uninorm.h>
 
 #define VALUE_MAX       256        /* characters of a field */
 #define ROUNDS_MAX      5000000    /* of PBKDF2 */
@@ -16,32 +17,50 @@
 #define KEPT_MAX        64         /* stretched passwords */
 #define HALF            16         /* bytes of the key of AES, of its IV, and of the key of the MAC */
 
+enum field { KDF, SALT, SCRYPT_N, SCRYPT_R, SCRYPT_P, PRF, ROUNDS, CIPHER, IV, SEALED, MAC, FIELD_COUNT };
+
+static const struct format {
+    const char *fields[FIELD_COUNT];
+    const char *hash; /* of the MAC */
+    bool normalises;  /* the password */
+} formats[] = {
+    {{"kdf", "kdfparams.salt", "kdfparams.n", "kdfparams.r", "kdfparams.p", "kdfparams.prf", "kdfparams.c", "cipher",
+      "cipherparams.iv", "ciphertext", "mac"},
+     "keccak-256",
+     false},
+    {{"kdf.function", "kdf.params.salt", "kdf.params.n", "kdf.params.r", "kdf.params.p", "kdf.params.prf",
+      "kdf.params.c", "cipher.function", "cipher.params.iv", "cipher.message", "checksum.message"},
+     "sha256",
+     true},
+};
+
 struct keystore {
     struct tc_slice text;
+    const struct format *format;
     const char *root;    /* the path of the object with the key */
     char *value;         /* the latest field; it has room for the text and a NUL */
     const char *damaged; /* the first field that is missing or wrong; NULL: none */
 };
 
 /* The result is valid until the next call; "": there is no such field. */
-static const char *read_field(struct keystore *k, const char *name)
+static const char *read_field(struct keystore *k, enum field name)
 {
     char path[64];
     size_t len = 0;
-    snprintf(path, sizeof path, "%s.%s", k->root, name);
+    snprintf(path, sizeof path, "%s.%s", k->root, k->format->fields[name]);
     const int rc = tc_key_field_read(k->text, path, (uint8_t *)k->value, &len, NULL);
     k->value[rc == 0 ? len : 0] = '\0';
     return k->value;
 }
 
-static void require(struct keystore *k, const char *name, bool condition)
+static void require(struct keystore *k, enum field name, bool condition)
 {
     if (!condition && !k->damaged)
-        k->damaged = name;
+        k->damaged = k->format->fields[name];
 }
 
 /* Returns the number of bytes. */
-static size_t read_hex(struct keystore *k, const char *name, size_t min, size_t max, uint8_t to[static VALUE_MAX])
+static size_t read_hex(struct keystore *k, enum field name, size_t min, size_t max, uint8_t to[static VALUE_MAX])
 {
     const char *digits = read_field(k, name);
     const struct tc_slice text = {(const uint8_t *)digits, strlen(digits)};
@@ -50,7 +69,7 @@ static size_t read_hex(struct keystore *k, const char *name, size_t min, size_t 
     return len;
 }
 
-static uint64_t read_number(struct keystore *k, const char *name)
+static uint64_t read_number(struct keystore *k, enum field name)
 {
     char *end;
     const uint64_t number = strtoull(read_field(k, name), &end, 10);
@@ -69,10 +88,10 @@ static int refuse_damaged(const struct keystore *k, struct tc_error *err)
 static int run_scrypt(struct keystore *k, const char *password, struct tc_slice salt, uint8_t out[static 2 * HALF],
                       struct tc_error *err)
 {
-    const uint64_t n = read_number(k, "kdfparams.n");
-    const uint64_t r = read_number(k, "kdfparams.r");
-    const uint64_t p = read_number(k, "kdfparams.p");
-    require(k, "kdfparams.n", n > 1 && (n & (n - 1)) == 0);
+    const uint64_t n = read_number(k, SCRYPT_N);
+    const uint64_t r = read_number(k, SCRYPT_R);
+    const uint64_t p = read_number(k, SCRYPT_P);
+    require(k, SCRYPT_N, n > 1 && (n & (n - 1)) == 0);
     if (k->damaged)
         return refuse_damaged(k, err);
     if (r * p > SCRYPT_RP_MAX || n * r * p > SCRYPT_WORK_MAX)
@@ -89,12 +108,12 @@ static int stretch_password(struct keystore *k, const char *password, uint8_t ou
                             struct tc_error *err)
 {
     uint8_t bytes[VALUE_MAX] = {0};
-    const struct tc_slice salt = {bytes, read_hex(k, "kdfparams.salt", 1, VALUE_MAX, bytes)};
-    if (strcmp(read_field(k, "kdf"), "scrypt") == 0)
+    const struct tc_slice salt = {bytes, read_hex(k, SALT, 1, VALUE_MAX, bytes)};
+    if (strcmp(read_field(k, KDF), "scrypt") == 0)
         return run_scrypt(k, password, salt, out, err);
-    require(k, "kdf", strcmp(k->value, "pbkdf2") == 0);
-    require(k, "kdfparams.prf", strcmp(read_field(k, "kdfparams.prf"), "hmac-sha256") == 0);
-    const uint64_t rounds = read_number(k, "kdfparams.c");
+    require(k, KDF, strcmp(k->value, "pbkdf2") == 0);
+    require(k, PRF, strcmp(read_field(k, PRF), "hmac-sha256") == 0);
+    const uint64_t rounds = read_number(k, ROUNDS);
     if (k->damaged)
         return refuse_damaged(k, err);
     if (rounds > ROUNDS_MAX)
@@ -143,14 +162,14 @@ static int open_key(struct keystore *k, const char *password, uint8_t secret[sta
     uint8_t joined[2 * HALF + VALUE_MAX] = {0}; /* the key of AES, the key of the MAC, the encrypted secret */
     uint8_t iv[VALUE_MAX] = {0}, mac[VALUE_MAX] = {0}, digest[TC_HASH_MAX];
     uint8_t *sealed = joined + HALF + HALF;
-    require(k, "cipher", strcmp(read_field(k, "cipher"), "aes-128-ctr") == 0);
-    (void)read_hex(k, "cipherparams.iv", HALF, HALF, iv);
-    const size_t mac_len = read_hex(k, "mac", 32, 32, mac);
-    const size_t len = read_hex(k, "ciphertext", 1, TC_KEYSTORE_SECRET_SIZE, sealed);
+    require(k, CIPHER, strcmp(read_field(k, CIPHER), "aes-128-ctr") == 0);
+    (void)read_hex(k, IV, HALF, HALF, iv);
+    const size_t mac_len = read_hex(k, MAC, 32, 32, mac);
+    const size_t len = read_hex(k, SEALED, 1, TC_KEYSTORE_SECRET_SIZE, sealed);
     int rc = k->damaged ? refuse_damaged(k, err) : stretch_once(k, password, joined, err);
     if (rc != 0)
         return rc;
-    (void)tc_hash("keccak-256", (struct tc_slice){joined + HALF, HALF + len}, digest);
+    (void)tc_hash(k->format->hash, (struct tc_slice){joined + HALF, HALF + len}, digest);
     memset(secret, 0, TC_KEYSTORE_SECRET_SIZE); /* Old programs left out the leading zeros of a key. */
     if (memcmp(digest, mac, mac_len) != 0)
         rc = tc_error_set(err, TC_EUSAGE, "it is an encrypted keystore, and %s",
@@ -158,6 +177,27 @@ static int open_key(struct keystore *k, const char *password, uint8_t secret[sta
     else if (!decrypt(joined, iv, (struct tc_slice){sealed, len}, secret + TC_KEYSTORE_SECRET_SIZE - len))
         rc = tc_error_set(err, TC_EMEMORY, "no memory for a keystore");
     sodium_memzero(joined, sizeof joined);
+    return rc;
+}
+
+/* EIP-2335 takes a password in the form NFKD, without the control codes C0, C1 and DEL. */
+static int open_with_normalised(struct keystore *k, const char *password,
+                                uint8_t secret[static TC_KEYSTORE_SECRET_SIZE], struct tc_error *err)
+{
+    size_t len, kept = 0;
+    uint8_t *text = u8_normalize(UNINORM_NFKD, (const uint8_t *)password, strlen(password) + 1, NULL, &len);
+    if (!text)
+        return tc_error_set(err, TC_EMEMORY, "no memory for a password");
+    for (size_t i = 0; text[i]; i++) {
+        if (text[i] == 0xc2 && text[i + 1] < 0xa0)
+            i++;
+        else if (text[i] >= ' ' && text[i] != 0x7f)
+            text[kept++] = text[i];
+    }
+    text[kept] = '\0';
+    const int rc = open_key(k, (const char *)text, secret, err);
+    sodium_memzero(text, len);
+    free(text);
     return rc;
 }
 
@@ -171,10 +211,11 @@ int tc_keystore_read(struct tc_slice text, const char *password, uint8_t secret[
     int rc = TC_ENOT_FOUND;
     for (size_t i = 0; rc == TC_ENOT_FOUND && i < sizeof roots / sizeof *roots; i++) {
         k.root = roots[i];
-        if (read_field(&k, "ciphertext")[0])
-            rc = open_key(&k, password, secret, err);
-        else if (read_field(&k, "cipher.message")[0])
-            rc = tc_error_set(err, TC_EUSAGE, "expected a keystore of version 3, found one for BLS keys (EIP-2335)");
+        for (size_t form = 0; rc == TC_ENOT_FOUND && form < sizeof formats / sizeof *formats; form++) {
+            k.format = &formats[form];
+            if (read_field(&k, SEALED)[0])
+                rc = (k.format->normalises ? open_with_normalised : open_key)(&k, password, secret, err);
+        }
     }
     OPENSSL_clear_free(k.value, text.len + 1);
     return rc;

@@ -1,5 +1,6 @@
-/* Ethereum's encrypted key files: Web3 Secret Storage, version 3, and Kaia's version 4 (KIP-3), of whose keys the first
- * is read. The password is stretched by scrypt or PBKDF2, and the key is encrypted with AES-128-CTR. */
+/* Ethereum's encrypted key files: Web3 Secret Storage, version 3; Kaia's version 4 (KIP-3), of whose keys the first
+ * is read; and EIP-2335 for BLS. The password is stretched by scrypt or PBKDF2, and the key is encrypted with
+ * AES-128-CTR. */
 #ifndef TC_KEYSTORE_H
 #define TC_KEYSTORE_H
 

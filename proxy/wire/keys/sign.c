@@ -206,6 +206,7 @@ int tc_sign_exact(const struct tc_keyring *keys, uint32_t node, const struct tc_
         return TC_EKEY;
     const int rc = !f                                  ? sign_own(keys, node, form, bytes, out, &len)
                    : form->scheme == TC_SIGNATURE_HMAC ? make_hmac(f, node, form, bytes, out)
+                   : form->scheme == TC_SIGNATURE_BLS  ? tc_bls_sign(f, node, form, bytes, out, &len)
                                                        : sign_bytes(f, &f->nodes[node], form, bytes, out, &len);
     if (rc < 0)
         return rc;
@@ -263,6 +264,11 @@ int tc_verify_exact(const struct tc_keyring *keys, uint32_t node, const struct t
         return TC_EKEY;
     if (!f)
         return verify_own(keys, node, form, bytes, signature);
+    if (form->scheme == TC_SIGNATURE_BLS) {
+        struct tc_nodeset signer = {0};
+        tc_nodeset_add(&signer, node);
+        return tc_verify_aggregate(keys, &signer, form, bytes, signature);
+    }
     if (form->scheme != TC_SIGNATURE_HMAC)
         return verify_bytes(f, &f->nodes[node], form, bytes, signature);
     const int rc = make_hmac(f, node, form, bytes, mac);
