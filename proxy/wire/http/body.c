@@ -1,6 +1,7 @@
 #include "body.h"
 
 #include "proxy/base/characters.h"
+#include "proxy/wire/schema/compression.h"
 
 #include <string.h>
 
@@ -90,6 +91,8 @@ enum tc_coding tc_coding_find(struct tc_slice name)
 {
     if (tc_http_is_word(name, "gzip") || tc_http_is_word(name, "x-gzip"))
         return TC_CODING_GZIP;
+    if (tc_http_is_word(name, "zstd"))
+        return TC_CODING_ZSTD;
     return tc_http_is_word(name, "deflate") ? TC_CODING_ZLIB : TC_CODING_NONE;
 }
 
@@ -126,9 +129,13 @@ static int inflate_whole(enum tc_coding coding, struct tc_slice packed, struct t
 {
     z_stream z = {0};
     int result;
+    out->len = 0;
+    if (coding == TC_CODING_ZSTD) {
+        result = tc_decompress(tc_compression_find("zstd"), packed, TC_CALL_BODY_MAX, out);
+        return result == 0 ? 1 : result;
+    }
     if (inflateInit2(&z, get_window_bits(coding)) != Z_OK)
         return TC_EMEMORY;
-    out->len = 0;
     while ((result = tc_coding_inflate_more(&z, &packed, out)) == 1 && packed.len > 0 && coding == TC_CODING_GZIP)
         inflateReset(&z);
     inflateEnd(&z);
@@ -154,6 +161,8 @@ int tc_coding_deflate(enum tc_coding coding, struct tc_slice plain, struct tc_by
     z_stream z = {.next_in = plain.data, .avail_in = (uInt)plain.len};
     if (coding == TC_CODING_NONE)
         return tc_bytes_append(out, plain);
+    if (coding == TC_CODING_ZSTD)
+        return tc_compress(tc_compression_find("zstd"), plain, out);
     if (deflateInit2(&z, Z_BEST_SPEED, Z_DEFLATED, get_window_bits(coding), 8, Z_DEFAULT_STRATEGY) != Z_OK)
         return TC_EMEMORY;
     z.avail_out = (uInt)deflateBound(&z, plain.len);

@@ -9,7 +9,13 @@
 
 #define TC_BODY_WAIT_NS UINT64_C(1000000000) /* a body without a length that goes on after this time is a stream */
 
-enum tc_coding { TC_CODING_NONE = 0, TC_CODING_GZIP, TC_CODING_ZLIB, TC_CODING_DEFLATE /* without zlib's header */ };
+enum tc_coding {
+    TC_CODING_NONE = 0,
+    TC_CODING_GZIP,
+    TC_CODING_ZLIB,
+    TC_CODING_DEFLATE, /* without zlib's header */
+    TC_CODING_ZSTD
+};
 
 /* What the headers say. Zeroed: nothing. */
 struct tc_body {

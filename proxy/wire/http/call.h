@@ -11,7 +11,7 @@
  * unique in its connection pair; 0 in a frame that a script made: a call of its own, answered with TC_CALL_OWN, or a
  * message of an open stream. status: of an answer; a WebSocket's opcode; 0 in most requests. path: of the request, also
  * in its answers and in the WebSocket that it opened ("/prepare", "/ordering.Gorums/NodeStream"). body: a whole body,
- * or one message without the framing of gRPC or WebSocket; inflated if it came in gzip or deflate. */
+ * or one message without the framing of gRPC or WebSocket; inflated if it came in gzip, deflate or zstd. */
 #ifndef TC_CALL_H
 #define TC_CALL_H
 
