@@ -35,6 +35,15 @@ void tc_engine_gather_flush_all(struct tc_engine *e)
         tc_engine_gather_flush(e, conn);
 }
 
+/* The receiver does not see the first frame yet, so turncoat asks the traitor in its place. */
+static void ask_for_rest(struct tc_engine *e, uint32_t conn, const struct tc_message *first)
+{
+    struct tc_slice request;
+    if (e->protocol->ask_for_rest && tc_engine_lane(e, conn ^ 1) &&
+        e->protocol->ask_for_rest(e->protocol, first, &e->arena, &request))
+        (void)tc_engine_forward_bytes(e, conn ^ 1, request, TC_ITEM_RAW, 0);
+}
+
 struct tc_message *tc_engine_gather(struct tc_engine *e, uint32_t conn, struct tc_message *m)
 {
     struct tc_lane *lane = tc_engine_lane(e, conn);
@@ -54,6 +63,8 @@ struct tc_message *tc_engine_gather(struct tc_engine *e, uint32_t conn, struct t
         e->out_of_memory = true;
         return m;
     }
+    if (what == TC_GATHER_KEEP && lane->gathering.kept == 1)
+        ask_for_rest(e, conn, m);
     if (what == TC_GATHER_KEEP)
         return NULL;
     const struct tc_slice frames = take_gathered(e, lane);

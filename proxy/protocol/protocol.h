@@ -263,6 +263,11 @@ struct tc_protocol {
      * attack. Gathered frames are decoded, encoded and forwarded together. NULL: every frame is a message. */
     enum tc_gather (*gather)(const struct tc_protocol *self, struct tc_gathering *so_far, const struct tc_message *m);
 
+    /* For the first frame that `gather` keeps: the request, in `arena`, by which its receiver gets the others from the
+     * sender. False, or NULL (this field): they come by themselves. */
+    bool (*ask_for_rest)(const struct tc_protocol *self, const struct tc_message *first, struct tc_arena *arena,
+                         struct tc_slice *frame);
+
     /* Sets signers that cannot be read from the bytes alone (where they hold an address, or only a signature), with
      * m->from and the keys of env. NULL: decode sets all signers. See tc_protocol_decode. */
     void (*attribute)(const struct tc_protocol *self, const struct tc_protocol_env *env, struct tc_message *m);
@@ -390,6 +395,7 @@ struct tc_protocol {
     const struct tc_own_oracles *own_oracles; /* those of its families; NULL: it names none */
     /* JSON objects, or NULL: the words of its families by their names; its settings with their defaults. */
     const char *words, *settings;
+    const char *setting_names; /* of a fork, in its nodes' files: a line USUAL=OWN for each that differs; NULL: none */
     const struct tc_editor *editor; /* changes signers and signatures (editor.h); NULL: scripts cannot */
     const struct tc_transactions_class *transactions; /* transactions.h; NULL: it has no mempool */
 

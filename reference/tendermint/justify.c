@@ -29,7 +29,7 @@ struct tc_justifier *tc_tendermint_justify_create(const struct tc_tendermint_rul
     if (!j)
         return NULL;
     j->env = *env;
-    j->rules = rules;
+    j->rules = *rules;
     j->sink = sink;
     j->self = self;
     j->n = env->cluster->n;
@@ -235,7 +235,7 @@ void tc_tendermint_justify_sent(struct tc_justifier *j, uint16_t replica, const 
 
 static bool is_genuine(const struct tc_justifier *j, const struct tc_statement *s)
 {
-    const int rc = j->rules->protocol->verify(j->rules->protocol, &j->env, s);
+    const int rc = j->rules.protocol->verify(j->rules.protocol, &j->env, s);
     return rc == 0 || rc == TC_EKEY;
 }
 

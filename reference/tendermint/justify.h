@@ -38,7 +38,7 @@ struct tc_tendermint_rules {
                          uint64_t round);
 };
 
-/* Members of struct tc_justifier_ops. `rules` is borrowed for life. */
+/* Members of struct tc_justifier_ops. `rules` is copied. */
 struct tc_justifier *tc_tendermint_justify_create(const struct tc_tendermint_rules *rules,
                                                   const struct tc_protocol_env *env, tc_breach_fn *sink, void *self);
 void tc_tendermint_justify_sent(struct tc_justifier *j, uint16_t replica, const struct tc_message *m);

@@ -61,7 +61,7 @@ struct justify_replica {
 
 struct tc_justifier {
     struct tc_protocol_env env;
-    const struct tc_tendermint_rules *rules;
+    struct tc_tendermint_rules rules;
     tc_breach_fn *sink;
     void *self;
     uint32_t n;

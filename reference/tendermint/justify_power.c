@@ -21,7 +21,7 @@ bool tc_tendermint_justify_exceeds(const struct tc_justifier *j, uint64_t height
 {
     const struct tc_power_set *powers = find_powers(j, height);
     if (!powers && thirds == 2)
-        return justify_count(set) >= tc_protocol_quorum(j->rules->protocol, j->env.cluster);
+        return justify_count(set) >= tc_protocol_quorum(j->rules.protocol, j->env.cluster);
     if (!powers)
         return 3 * justify_count(set) > thirds * j->n;
     const struct tc_nodeset wide = widen(set);
@@ -78,7 +78,7 @@ void tc_tendermint_justify_describe(const struct tc_justifier *j, uint64_t heigh
         snprintf(text, size, "replicas with more than 2/3 of the power, and received %s: %" PRIu64 " of %" PRIu64,
                  tc_ballots_tally_own(set, replica).text, tc_powers_sum(powers, &wide), powers->total);
     else
-        snprintf(text, size, "%u replicas, and received %s", tc_protocol_quorum(j->rules->protocol, j->env.cluster),
+        snprintf(text, size, "%u replicas, and received %s", tc_protocol_quorum(j->rules.protocol, j->env.cluster),
                  tc_ballots_tally_own(set, replica).text);
 }
 

@@ -131,7 +131,7 @@ static bool has_block(const struct tc_justifier *j, const struct tc_ballot_slot 
 static bool was_told(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
                      const struct justify_said *s)
 {
-    return j->rules->is_released &&
+    return j->rules.is_released &&
            tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PREVOTE, s->key.view, &s->key.value, false);
 }
 

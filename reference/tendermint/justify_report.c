@@ -100,7 +100,7 @@ void tc_tendermint_justify_report(struct tc_justifier *j, const struct tc_ballot
              s ? verbs[s->key.step] : "decided", hash[0], hash[1], hash[TC_VALUE_SIZE - 1], h->number, place,
              rules[verdict.rule].lead, details);
     tc_arena_reset(&j->arena);
-    if (s && s->frame.len > 0 && tc_protocol_decode(j->rules->protocol, &j->env, s->frame, &j->arena, &m) == 0) {
+    if (s && s->frame.len > 0 && tc_protocol_decode(j->rules.protocol, &j->env, s->frame, &j->arena, &m) == 0) {
         b.message = &m;
         b.statement = &m.statements[0];
     }

@@ -11,7 +11,7 @@ static struct justify_verdict require(bool holds, enum justify_rule rule, int64_
 
 static bool could_skip(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica, uint64_t round)
 {
-    if (j->rules->is_released)
+    if (j->rules.is_released)
         return tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PREVOTE, round, NULL, false) ||
                tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PRECOMMIT, round, NULL, false);
     struct justify_set entered = {{0}};

@@ -89,8 +89,8 @@ uint16_t tc_tendermint_justify_proposer(const struct tc_justifier *j, uint64_t h
 {
     const struct justify_turns *t = &j->turns;
     const struct tc_power_set *powers = j->env.powers ? tc_powers_at(j->env.powers, height) : NULL;
-    if (j->rules->proposer)
-        return j->rules->proposer(&j->env, powers, height, round);
+    if (j->rules.proposer)
+        return j->rules.proposer(&j->env, powers, height, round);
     const bool is_same = t->from == (powers ? powers->from : 0) && t->total == (powers ? powers->total : j->n);
     const bool is_known = is_same && t->is_complete && !t->is_broken && height + round >= t->first;
     return is_known ? t->of[(height + round) % t->period] : TC_NODE_NONE;

@@ -44,6 +44,8 @@ const char *tc_api_scope_title(enum tc_api_scope scope)
         [TC_API_SIGN] =
             "sign: ed25519 { … }, ecdsa(\"P-256\", \"sha256\", { … }), rsa { … }, hmac { … } or adapter { … }",
         [TC_API_STACK] = "link of a protocol: rlpx { … }, libp2p { … } or stack { … }",
+        [TC_API_FORK] = "protocol with extends = \"cometbft\"",
+        [TC_API_FORK_MESSAGE] = "an entry of `messages` in such a protocol",
         [TC_API_FRAME] =
             "frame of a protocol: length { … }, varint { … }, delimited \"\\n\", connection { }, custom { … }",
         [TC_API_COMPUTE] = "helpers for the functions f(m, c) of a protocol file (m holds the message's fields)",

@@ -36,6 +36,8 @@ enum tc_api_scope {
     TC_API_SIGN,
     TC_API_FRAME,
     TC_API_STACK,
+    TC_API_FORK,
+    TC_API_FORK_MESSAGE,
     TC_API_COMPUTE,
     TC_API_RULES,
     TC_API_PREMISE,

@@ -78,8 +78,8 @@ static const char *read_pattern(struct tc_reader *r, struct tc_protocol_file *fi
 /* home = { key = "…", public_key = "…", tls = { certificate = "…", key = "…", ca = "…" } } */
 static void read_home(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
-    static const char *const keys[] = {"key", "public_key", "identity", "tls"}, *const of_tls[] = {"certificate", "key",
-                                                                                                   "ca"};
+    static const char *const keys[] = {"key", "public_key", "bls_key", "identity", "tls"};
+    static const char *const of_tls[] = {"certificate", "key", "ca"};
     struct tc_home_files *files = &file->description.home;
     if (!tc_read_table(r, table, "", "home", "a table like { key = \"keys/*.pem\" }"))
         return;
@@ -87,6 +87,7 @@ static void read_home(struct tc_reader *r, struct tc_protocol_file *file, int ta
     tc_read_keys(r, home, "home", "home", keys, sizeof keys / sizeof *keys);
     files->identity = read_pattern(r, file, home, "identity");
     files->key = read_pattern(r, file, home, "key");
+    files->bls_key = read_pattern(r, file, home, "bls_key");
     files->public_key = read_pattern(r, file, home, "public_key");
     if (tc_read_table(r, home, "home", "tls",
                       "a table like { certificate = \"tls/node.crt\", key = \"tls/node.key\" }")) {
@@ -185,6 +186,12 @@ static int read_protocol(lua_State *L)
     struct tc_protocol_file *file = job->file;
     r->L = L;
     r->source = tc_declared_source(L, 1, &r->line);
+    const bool is_fork = lua_getfield(L, 1, "extends") != LUA_TNIL;
+    lua_pop(L, 1);
+    if (is_fork) {
+        tc_protocol_fork(r, file, 1);
+        return 0;
+    }
     tc_read_api_keys(r, 1, "", "a protocol", TC_API_PROTOCOL);
     expand_form(r, file, 1);
     tc_read_string(r, 1, "", "summary", file->summary, sizeof file->summary);
@@ -261,6 +268,7 @@ void tc_protocol_file_free(struct tc_protocol_file *file)
     if (!file)
         return;
     struct tc_description *d = &file->description;
+    free(file->fork);
     tc_model_free(file->model);
     tc_families_free(file->families);
     tc_arena_free(&file->judging);
@@ -365,14 +373,13 @@ static struct tc_protocol_file *find_file(struct tc_protocol_file *files, const 
 static bool is_taken(const struct tc_protocol_file *file)
 {
     const struct tc_protocol *known = tc_protocol_find(file->name);
-    const struct tc_described *described = known ? tc_described_of(known) : NULL;
-    return known && (!described || strcmp(described->description->path, file->path) != 0);
+    return known && (!known->files.path || strcmp(known->files.path, file->path) != 0);
 }
 
 static int add_row(const struct tc_protocol_file *file, struct tc_error *err)
 {
     struct tc_registry_row row = file->row;
-    row.protocol = &file->protocol->base;
+    row.protocol = file->made_protocol;
     row.driver = row.driver ? row.driver : tc_described_driver(&file->description);
     return tc_registry_add(&row, err);
 }
@@ -382,7 +389,7 @@ int tc_protocol_file_load(const char *lua_dir, const char *path, const char *bes
 {
     struct tc_protocol_file *file = find_file(known_files, path, beside);
     if (file) {
-        *out = &file->protocol->base;
+        *out = file->made_protocol;
         return add_row(file, err); /* its name may stand for the same file with other schemas */
     }
     int rc = tc_protocol_file_open(lua_dir, path, beside, &file, err);
@@ -394,8 +401,7 @@ int tc_protocol_file_load(const char *lua_dir, const char *path, const char *bes
         tc_protocol_file_free(file);
         return rc;
     }
-    file->protocol = tc_described_new(&file->description);
-    rc = file->protocol ? add_row(file, err) : tc_error_set(err, TC_EMEMORY, "no memory for a protocol");
+    rc = tc_protocol_file_make(file) ? add_row(file, err) : tc_error_set(err, TC_EMEMORY, "no memory for a protocol");
     if (rc != 0) {
         tc_described_free(file->protocol);
         tc_protocol_file_free(file);
@@ -403,6 +409,6 @@ int tc_protocol_file_load(const char *lua_dir, const char *path, const char *bes
     }
     file->next = known_files;
     known_files = file;
-    *out = &file->protocol->base;
+    *out = file->made_protocol;
     return 0;
 }

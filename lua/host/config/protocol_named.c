@@ -27,7 +27,11 @@ int tc_protocol_named(const char *lua_dir, const char *name, const struct tc_pro
 
 static bool knows_fields(const struct tc_script_info *attack, const struct tc_protocol *protocol)
 {
-    return TC_FIND_WORD(attack->protocols, attack->protocol_count, protocol->name) >= 0 || attack->protocol_count == 0;
+    const struct tc_registry_row *row = tc_registry_find(protocol->name);
+    const bool is_fork = row && row->built_in && !row->replica;
+    const char *name = is_fork ? row->built_in->name : protocol->name;
+    return TC_FIND_WORD(attack->protocols, attack->protocol_count, name) >= 0 ||
+           TC_FIND_WORD(attack->protocols, attack->protocol_count, protocol->name) >= 0 || attack->protocol_count == 0;
 }
 
 /* `has`: bit set of the protocol's kinds. An attack with second proposals uses optional votes wherever they exist. */

@@ -47,10 +47,12 @@ struct tc_protocol_file {
     double defaults_s[TC_DEFAULTS_COUNT]; /* in the order of protocol_defaults.c; 0: not given */
 
     struct tc_described *protocol; /* made from the description; NULL: a clone's is its owner's */
-    struct tc_decoded change;      /* what a function of the file writes to */
-    struct tc_decoded made;        /* the same, in messages that it decoded itself */
-    struct tc_bytes packed;        /* a table that a function returned */
-    struct tc_described *asked;    /* the protocol that asks at present */
+    struct tc_fork *fork;          /* NULL: the file extends no protocol. Else `protocol` only serves its functions */
+    struct tc_protocol *made_protocol; /* the one of these two that the file stands for */
+    struct tc_decoded change;          /* what a function of the file writes to */
+    struct tc_decoded made;            /* the same, in messages that it decoded itself */
+    struct tc_bytes packed;            /* a table that a function returned */
+    struct tc_described *asked;        /* the protocol that asks at present */
     const struct tc_scope *scope;
     struct tc_arena *arena;
     struct tc_protocol_file *next; /* of the files that were read */
@@ -67,6 +69,13 @@ void tc_protocol_defaults(struct tc_reader *r, struct tc_protocol_file *file, in
 int tc_protocol_file_open(const char *lua_dir, const char *path, const char *beside, struct tc_protocol_file **out,
                           struct tc_error *err);
 void tc_protocol_file_free(struct tc_protocol_file *file); /* safe on NULL */
+
+/* ---- protocol_fork.c ---- */
+
+/* Reads the table of a file with `extends`. */
+void tc_protocol_fork(struct tc_reader *r, struct tc_protocol_file *file, int table);
+/* Makes the protocol of any open file. Free file->protocol before the file. NULL: out of memory. */
+struct tc_protocol *tc_protocol_file_make(struct tc_protocol_file *file);
 
 /* ---- protocol_model.c ---- */
 
@@ -177,7 +186,7 @@ size_t tc_protocol_strings(struct tc_reader *r, struct tc_protocol_file *file, i
 
 /* Reads `sign` of the table at `table`. */
 void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_signing *signing);
-/* Reads the kind of signature that the table of ed25519, ecdsa, rsa or hmac stands for. */
+/* Reads the kind of signature that the table of ed25519, ecdsa, rsa, bls or hmac stands for. */
 void tc_protocol_scheme(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_signature_form *form);
 
 /* Reads the table of a scheme at `sign`; its `into` only with `has_field`. */

@@ -185,8 +185,7 @@ int tc_protocol_file_apart(const char *lua_dir, const char *path, const char *be
         return rc;
     file->next = files;
     files = file;
-    file->protocol = tc_described_new(&file->description);
-    *out = file->protocol ? &file->protocol->base : NULL;
+    *out = tc_protocol_file_make(file);
     return *out ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for a protocol");
 }
 
@@ -195,6 +194,10 @@ int tc_protocol_file_examine(const struct tc_protocol *protocol, struct tc_descr
     *out = tc_described_of(protocol);
     if (*out)
         return 0;
+    if (protocol && protocol->files.path)
+        return tc_error_set(err, TC_EUSAGE,
+                            "%s extends cometbft. To check it, run 'turncoat init --check' with its cluster file",
+                            protocol->files.path);
     return tc_error_set(err, TC_EUSAGE, "expected a protocol file, found the built-in protocol '%s'",
                         protocol ? protocol->name : "");
 }

@@ -46,6 +46,8 @@ static const struct {
     [TC_API_SAYING] = {"Saying", true},
     [TC_API_SIGN] = {"Sign", true},
     [TC_API_STACK] = {"Stack", true},
+    [TC_API_FORK] = {"Fork", true},
+    [TC_API_FORK_MESSAGE] = {"ForkMessage", true},
     [TC_API_FRAME] = {"Frame", true},
     [TC_API_RULES] = {"Rules", true},
     [TC_API_MODEL] = {"Model: turncoat.Protocol", true},

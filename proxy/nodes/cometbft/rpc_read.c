@@ -193,7 +193,7 @@ static int make_message(const struct tc_protocol_env *env, Cometbft__DuplicateVo
     first.fields.base = &list;
     empty.statements = &first;
     empty.statement_count = 1;
-    rc = tc_cometbft_reencode(&empty, arena, out);
+    rc = tc_cometbft_reencode(&tc_cometbft, &empty, arena, out);
     out->touched = false;
     if (rc == 0)
         tc_cometbft_attribute(&tc_cometbft, env, out);

@@ -28,8 +28,9 @@ struct values {
     uint64_t empty_blocks, pex, seed_mode, duplicate_ip, strict_book, outbound, packet;
     struct tc_node_files files;
     struct tc_cometbft_places *places;
-    uint64_t in_file; /* bit i: the file has keys[i] */
-    size_t decoded;   /* bytes of places->decoded that are used */
+    uint64_t in_file;        /* bit i: the file has keys[i] */
+    char (*names)[NAME_MAX]; /* of the keys in this node, in lower case and without hyphens */
+    size_t decoded;          /* bytes of places->decoded that are used */
 };
 
 const struct tc_node_files tc_cometbft_files = {
@@ -163,15 +164,42 @@ static bool set_value(struct values *values, const struct key *key, struct tc_sl
 }
 
 /* A name that is too long is cut, and then matches no key. */
-static const struct key *find_key(struct tc_slice name)
+static void fold_name(struct tc_slice name, char folded[static NAME_MAX])
 {
-    char folded[NAME_MAX] = "";
-    for (size_t i = 0; i < name.len && i + 1 < sizeof folded; i++)
+    memset(folded, 0, NAME_MAX);
+    for (size_t i = 0; i < name.len && i + 1 < NAME_MAX; i++)
         folded[i] = (char)(name.data[i] == '-' ? '_' : tolower(name.data[i]));
+}
+
+static const struct key *find_key(const struct values *values, struct tc_slice name)
+{
+    char folded[NAME_MAX];
+    fold_name(name, folded);
     for (size_t i = 0; i < KEY_COUNT; i++)
-        if (strcmp(folded, keys[i].name) == 0)
+        if (strcmp(folded, values->names[i]) == 0)
             return &keys[i];
     return NULL;
+}
+
+/* `renamed` is as tc_protocol.setting_names. */
+static int name_keys(struct values *values, const char *renamed, struct tc_error *err)
+{
+    for (size_t i = 0; i < KEY_COUNT; i++)
+        fold_name(tc_slice_of(keys[i].name), values->names[i]);
+    for (struct tc_slice lines = tc_slice_of(renamed ? renamed : ""); lines.len > 0;) {
+        struct tc_slice own = tc_slice_cut(&lines, '\n');
+        const struct tc_slice usual = tc_slice_cut(&own, '=');
+        size_t i = 0;
+        while (i < KEY_COUNT && !tc_slice_is(usual, keys[i].name))
+            i++;
+        if (i == KEY_COUNT)
+            return tc_error_set(err, TC_EUSAGE,
+                                "`config` of the protocol file: expected a setting that turncoat reads, such as "
+                                "consensus.timeout_commit, found %.*s",
+                                (int)usual.len, (const char *)usual.data);
+        fold_name(own, values->names[i]);
+    }
+    return 0;
 }
 
 /* ---- the file ---- */
@@ -202,7 +230,7 @@ static void read_value(void *self, const char *path, struct tc_slice text)
                                            "a number of bytes",           "a text of at most 16 KiB",
                                            "a path of at most 255 bytes", "a number of peers"};
     struct reader *r = self;
-    const struct key *key = find_key(tc_slice_of(path));
+    const struct key *key = find_key(r->values, tc_slice_of(path));
     if (!key || r->status < 0)
         return;
     const struct tc_slice written = tc_slice_trim(r->walk.written);
@@ -253,7 +281,7 @@ static bool take_variable_part(struct tc_slice *text, const char *name)
 }
 
 /* The value of the last variable for this key; empty: none. The stock program also takes CMTP2P_PEX, and prefers it. */
-static struct tc_slice find_variable(const struct tc_cometbft_start *start, const struct key *key)
+static struct tc_slice find_variable(const struct tc_cometbft_start *start, const char *name)
 {
     struct tc_slice usual = {0}, joined = {0};
     for (struct tc_slice row = start->environment; row.len > 0;) {
@@ -261,7 +289,7 @@ static struct tc_slice find_variable(const struct tc_cometbft_start *start, cons
         if (!take_variable_part(&text, start->program ? start->program : "CMT"))
             continue;
         const bool is_usual = take_variable_part(&text, "_");
-        if (take_variable_part(&text, key->name) && take_variable_part(&text, "="))
+        if (take_variable_part(&text, name) && take_variable_part(&text, "="))
             *(is_usual ? &usual : &joined) = text;
     }
     return joined.len > 0 && !start->program ? joined : usual;
@@ -272,7 +300,7 @@ static struct tc_slice find_variable(const struct tc_cometbft_start *start, cons
 static void read_environment(const struct tc_cometbft_start *start, struct values *values)
 {
     for (size_t i = 0; i < KEY_COUNT; i++) {
-        const struct tc_slice text = find_variable(start, &keys[i]);
+        const struct tc_slice text = find_variable(start, values->names[i]);
         if (text.len > 0 && (keys[i].is_flag || (values->in_file & UINT64_C(1) << i)))
             (void)set_value(values, &keys[i], text);
     }
@@ -285,7 +313,7 @@ static void read_flags(struct tc_slice row, struct values *values)
         struct tc_slice text = tc_slice_cut(&row, '\0');
         const size_t len = text.len;
         const struct tc_slice flag = tc_slice_cut(&text, '=');
-        const struct key *key = tc_slice_has_prefix(flag, "--") ? find_key(tc_slice_after(flag, 2)) : NULL;
+        const struct key *key = tc_slice_has_prefix(flag, "--") ? find_key(values, tc_slice_after(flag, 2)) : NULL;
         if (!key)
             continue;
         if (flag.len == len)
@@ -333,7 +361,11 @@ int tc_cometbft_config_parse(struct tc_slice text, const struct tc_cometbft_star
                              struct tc_cometbft_places *places, struct tc_error *err)
 {
     struct values values = make_defaults(places);
-    const int rc = read_file(text, &values, err);
+    char names[KEY_COUNT][NAME_MAX];
+    values.names = names;
+    int rc = name_keys(&values, start ? start->names : NULL, err);
+    if (rc == 0)
+        rc = read_file(text, &values, err);
     if (rc < 0)
         return rc;
     if (start) {

@@ -30,6 +30,7 @@ struct tc_cometbft_start {
     struct tc_slice arguments;
     struct tc_slice environment; /* NAME=value */
     const char *program;         /* the file name with which its variables begin, as in the Cosmos SDK; NULL: CMT */
+    const char *names;           /* as tc_protocol.setting_names */
 };
 
 /* Parses the text of config.toml, which variables override, and flags both (`start` NULL: there are none). Errors as of

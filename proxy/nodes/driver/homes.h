@@ -33,7 +33,8 @@ struct tc_homes_class {
                     struct tc_error *err);
     /* The settings that a running node got. False, with `settings` unchanged: the process is none, or may not be read.
      */
-    bool (*process_settings)(const struct tc_inspected *process, struct tc_settings *settings);
+    bool (*process_settings)(const struct tc_inspected *process, const char *setting_names,
+                             struct tc_settings *settings);
     /* Copies the node's file of settings to `path`. With `trust`, the copy lets the node begin with a snapshot.
      * TC_EUSAGE with file and reason; TC_EIO, TC_EMEMORY. */
     int (*write_settings)(const struct tc_cluster_spec *spec, uint32_t node, const struct tc_trust *trust,

@@ -15,8 +15,8 @@ struct tc_registry_row {
     const struct tc_node_wire *client;      /* NULL if and only if `replica` is */
     const struct tc_bug_row *bugs;          /* of the replica, ended by a NULL name; NULL: none */
     const struct tc_driver *driver;         /* read it with tc_driver_of: in built-in rows it is NULL (protocols.def) */
-    /* Of a described protocol whose nodes are the reference replicas of a built-in one: that one. NULL: they are not.
-     */
+    /* Of a described protocol whose nodes are the reference replicas of a built-in one: that one. Without
+     * `replica`, the protocol that it is a fork of. NULL: neither. */
     const struct tc_protocol *built_in;
     bool is_model;       /* its clients are instances of `replica`, too, and `client` only makes hellos */
     bool has_no_clients; /* of a model */

@@ -150,7 +150,7 @@ int tc_cometbft_build(const struct tc_protocol *self, const char *type, struct t
                                      .envelope = {&cometbft__wrapper__descriptor, wrapper},
                                      .statements = &first,
                                      .statement_count = 1};
-        return tc_cometbft_reencode(&m, arena, out);
+        return tc_cometbft_reencode(self, &m, arena, out);
     }
     return TC_ENOT_FOUND;
 }
@@ -185,7 +185,7 @@ static int make_vote_for(const struct tc_protocol *self, const struct tc_message
     else if (first.value.state != TC_VALUE_ABSENT)
         ((Cometbft__Vote *)first.fields.base)->block_id =
             ((const Cometbft__Proposal *)proposal->statements[0].fields.base)->block_id;
-    return tc_cometbft_reencode(&copy, arena, out);
+    return tc_cometbft_reencode(self, &copy, arena, out);
 }
 
 static int refuse_certificate(const struct tc_protocol *self, const struct tc_message *const *votes, size_t count,

@@ -14,7 +14,7 @@
  * accused validator become embedded statements; the value of their parent is the block's hash. The commits of a
  * block-response follow them (protocol_commit.c). */
 #include "block.h"
-#include "protocol.h"
+#include "fork.h"
 #include "protocol_parts.h"
 #include "proxy/base/cursor.h"
 #include "proxy/base/random.h"
@@ -74,23 +74,21 @@ static void read_signed(struct tc_statement *s, int64_t height, int32_t round, c
 }
 
 /* Most consensus messages have fields for height and round, which the table names. */
-static void read_by_name(struct tc_statement *s)
+static void read_by_name(const struct tc_message_row *row, struct tc_statement *s)
 {
     struct tc_field_value value;
-    const struct tc_message_row *row = &tc_cometbft_rows[s->type];
     if (row->sequence_field && tc_fields_get(s->fields, row->sequence_field, 0, &value) == 0) {
         s->has_sequence = true;
-        s->sequence = (uint64_t)value.int_value;
+        s->sequence = value.type == TC_FIELD_INT ? (uint64_t)value.int_value : value.uint_value;
     }
     if (row->view_field && tc_fields_get(s->fields, row->view_field, 0, &value) == 0) {
         s->has_view = true;
-        s->view = (uint32_t)value.int_value;
+        s->view = (uint32_t)(value.type == TC_FIELD_INT ? (uint64_t)value.int_value : value.uint_value);
     }
 }
 
-void tc_cometbft_read_neutral(struct tc_statement *s)
+static void read_neutral(const struct tc_message_row *row, struct tc_statement *s)
 {
-    const struct tc_message_row *row = &tc_cometbft_rows[s->type];
     s->kind = row->kind;
     s->phase = row->phase;
     s->signer = TC_NODE_NONE;
@@ -101,8 +99,13 @@ void tc_cometbft_read_neutral(struct tc_statement *s)
         const Cometbft__Proposal *proposal = s->fields.base;
         read_signed(s, proposal->height, proposal->round, proposal->block_id, proposal->signature);
     } else {
-        read_by_name(s);
+        read_by_name(row, s);
     }
+}
+
+void tc_cometbft_read_neutral(struct tc_statement *s)
+{
+    read_neutral(&tc_cometbft_rows[s->type], s);
 }
 
 /* ---- evidence ---- */
@@ -224,15 +227,37 @@ struct content {
     struct tc_slice bytes; /* the body; proposals and votes are wrapped once more */
     int row;
     ProtobufCMessage *body;
+    struct tc_fork_carrier *carrier; /* NULL: it is a message of CometBFT itself */
 };
 
-static int decode_frame(struct tc_slice frame, struct tc_arena *arena, struct content *in)
+static int decode_carrier(const struct tc_fork *fork, const struct tc_fork_message *entry, struct tc_arena *arena,
+                          struct content *in)
+{
+    struct tc_fields fields;
+    if (!(in->carrier = tc_arena_alloc(arena, sizeof *in->carrier)))
+        return TC_ELIMIT;
+    *in->carrier = (struct tc_fork_carrier){entry, in->bytes};
+    const int rc = tc_fork_decode(fork, in->carrier, arena, &fields);
+    if (rc != 0)
+        return rc;
+    const uint32_t wire_type = fork->rows[entry->row].wire_type;
+    in->body = fields.base;
+    in->row = wire_type == TC_COMETBFT_TYPE_VOTE ? tc_cometbft_row(wire_type, get_vote_type(wire_type, in->body))
+                                                 : entry->row;
+    return in->row < 0 ? TC_EMALFORMED : 0;
+}
+
+static int decode_frame(const struct tc_protocol *self, struct tc_slice frame, struct tc_arena *arena,
+                        struct content *in)
 {
     *in = (struct content){.channel = frame.data[TC_CHANNEL_FRAME_HEAD - 1]};
     in->bytes = (struct tc_slice){frame.data + TC_CHANNEL_FRAME_HEAD, frame.len - TC_CHANNEL_FRAME_HEAD};
     const bool wrapped = in->channel != TC_COMETBFT_EVIDENCE && in->channel != TC_COMETBFT_NODE_INFO;
     if (wrapped && !read_wrapper(in->bytes, &in->number, &in->bytes))
         return TC_EMALFORMED;
+    const struct tc_fork_message *entry = tc_fork_find(tc_fork_of(self), in->channel, in->number);
+    if (entry)
+        return decode_carrier(tc_fork_of(self), entry, arena, in);
     return unpack_body(TC_COMETBFT_TYPE(get_group(in->channel), in->number), in->bytes, arena, &in->row, &in->body);
 }
 
@@ -245,20 +270,22 @@ static uint32_t count_frames(struct tc_slice bytes)
 }
 
 /* Adds the block parts of a gathered proposal, then their evidence. */
-static int add_parts(struct tc_message *m, uint32_t room, struct tc_slice rest, struct tc_arena *arena)
+static int add_parts(const struct tc_protocol *self, struct tc_message *m, uint32_t room, struct tc_slice rest,
+                     struct tc_arena *arena)
 {
     while (rest.len > 0) {
         const int64_t len = tc_mconnection_frame(rest);
         struct content in;
         if (len <= TC_CHANNEL_FRAME_HEAD || m->statement_count > TC_BLOCK_PARTS_MAX)
             return TC_EMALFORMED;
-        const int rc = decode_frame((struct tc_slice){rest.data, (size_t)len}, arena, &in);
+        const int rc = decode_frame(self, (struct tc_slice){rest.data, (size_t)len}, arena, &in);
         if (rc != 0)
             return rc;
-        if (tc_cometbft_rows[in.row].wire_type != TC_COMETBFT_TYPE_BLOCK_PART)
+        if (self->rows[in.row].wire_type != TC_COMETBFT_TYPE_BLOCK_PART)
             return TC_EMALFORMED;
         struct tc_statement *s = &m->statements[m->statement_count++];
-        *s = (struct tc_statement){.origin = TC_ORIGIN_EMBEDDED, .type = (uint8_t)in.row, .body = in.bytes};
+        *s = (struct tc_statement){
+            .origin = TC_ORIGIN_EMBEDDED, .type = (uint8_t)in.row, .body = in.bytes, .parts = in.carrier};
         s->fields = (struct tc_fields){tc_cometbft_rows[in.row].descriptor, in.body};
         tc_cometbft_read_neutral(s);
         rest = (struct tc_slice){rest.data + len, rest.len - (size_t)len};
@@ -270,16 +297,17 @@ static int add_parts(struct tc_message *m, uint32_t room, struct tc_slice rest, 
     return 0;
 }
 
-static int decode_statements(struct tc_slice first, struct tc_slice rest, struct tc_arena *arena, struct tc_message *m)
+static int decode_statements(const struct tc_protocol *self, struct tc_slice first, struct tc_slice rest,
+                             struct tc_arena *arena, struct tc_message *m)
 {
     struct content in;
-    const int rc = decode_frame(first, arena, &in);
+    const int rc = decode_frame(self, first, arena, &in);
     if (rc != 0)
         return rc;
-    if (rest.len > 0 && tc_cometbft_rows[in.row].wire_type != TC_COMETBFT_TYPE_PROPOSAL)
+    if (rest.len > 0 && self->rows[in.row].wire_type != TC_COMETBFT_TYPE_PROPOSAL)
         return TC_EMALFORMED;
-    struct tc_statement s = {.parent = PARENT_NONE, .type = (uint8_t)in.row, .body = in.bytes};
-    s.fields = (struct tc_fields){tc_cometbft_rows[in.row].descriptor, in.body};
+    struct tc_statement s = {.parent = PARENT_NONE, .type = (uint8_t)in.row, .body = in.bytes, .parts = in.carrier};
+    s.fields = (struct tc_fields){self->rows[in.row].descriptor, in.body};
     const struct accusation evidence = find_evidence(&s, arena);
     const uint32_t room = rest.len > 0 ? 1 + count_frames(rest) + 2 * GATHERED_EVIDENCE_MAX
                                        : 1 + count_votes(&evidence) + tc_cometbft_commit_room(&s);
@@ -293,11 +321,11 @@ static int decode_statements(struct tc_slice first, struct tc_slice rest, struct
     m->envelope.base = wrapper;
     m->statements[0] = s;
     m->statement_count = 1;
-    m->type = tc_cometbft_rows[in.row].name;
-    tc_cometbft_read_neutral(&m->statements[0]);
+    m->type = self->rows[in.row].name;
+    read_neutral(&self->rows[in.row], &m->statements[0]);
     add_evidence(m, 0, room, &evidence);
     const int added = tc_cometbft_add_commits(m, arena);
-    return added ? added : add_parts(m, room, rest, arena);
+    return added ? added : add_parts(self, m, room, rest, arena);
 }
 
 int tc_cometbft_decode(const struct tc_protocol *self, struct tc_slice frame, struct tc_arena *arena,
@@ -313,7 +341,7 @@ int tc_cometbft_decode(const struct tc_protocol *self, struct tc_slice frame, st
     m->statement_count = 0;
     const int rc = len < TC_CHANNEL_FRAME_HEAD
                        ? TC_EMALFORMED
-                       : decode_statements((struct tc_slice){frame.data, (size_t)len},
+                       : decode_statements(self, (struct tc_slice){frame.data, (size_t)len},
                                            (struct tc_slice){frame.data + len, frame.len - (size_t)len}, arena, m);
     if (rc != 0) {
         m->type = "other";
@@ -349,11 +377,12 @@ bool tc_cometbft_find_unread(const struct tc_protocol *self, const struct tc_mes
 }
 
 /* Encodes one frame: header, wrapper, body. */
-static int encode_frame(uint8_t channel, uint32_t number, const struct tc_fields *fields, struct tc_arena *arena,
-                        struct tc_slice *frame)
+static int encode_frame(const struct tc_protocol *self, uint8_t channel, uint32_t number, const struct tc_statement *s,
+                        struct tc_arena *arena, struct tc_slice *frame)
 {
     struct tc_slice body;
-    const int rc = tc_fields_pack(fields->base, arena, &body);
+    const int rc = s->parts ? tc_fork_encode(tc_fork_of(self), s->parts, s->fields, arena, &body)
+                            : tc_fields_pack(s->fields.base, arena, &body);
     if (rc != 0)
         return rc;
     const size_t room = body.len + TC_CHANNEL_FRAME_HEAD + 24; /* header, and two tags with lengths */
@@ -362,7 +391,7 @@ static int encode_frame(uint8_t channel, uint32_t number, const struct tc_fields
         return TC_ELIMIT;
     uint8_t inner[12];
     struct tc_writer nested = tc_writer_into(inner, sizeof inner);
-    if (is_nested(TC_COMETBFT_TYPE(get_group(channel), number))) {
+    if (!s->parts && is_nested(TC_COMETBFT_TYPE(get_group(channel), number))) {
         tc_writer_u8(&nested, 1 << 3 | 2);
         tc_writer_varint(&nested, body.len);
     }
@@ -382,19 +411,31 @@ static int encode_frame(uint8_t channel, uint32_t number, const struct tc_fields
     return tc_writer_ok(&w) ? 0 : TC_ELIMIT;
 }
 
+/* A part follows its proposal on the same channel, in the fork's message for parts if there is one. */
+static int encode_part(const struct tc_protocol *self, uint8_t channel, struct tc_statement part,
+                       struct tc_arena *arena, struct tc_slice *frame)
+{
+    const int row = tc_cometbft_row(TC_COMETBFT_TYPE_BLOCK_PART, 0);
+    const struct tc_fork_carrier fresh = {tc_fork_find_row(tc_fork_of(self), channel, row), {NULL, 0}};
+    if (!part.parts && fresh.entry)
+        part.parts = &fresh;
+    const struct tc_fork_carrier *carrier = part.parts;
+    const uint32_t number = carrier ? carrier->entry->field->id : TC_COMETBFT_TYPE_BLOCK_PART & 0xff;
+    return encode_frame(self, channel, number, &part, arena, frame);
+}
+
 int tc_cometbft_encode(const struct tc_protocol *self, const struct tc_message *m, struct tc_arena *arena,
                        struct tc_slice *frame)
 {
     if (!m->decoded || m->statement_count == 0 || !m->envelope.base)
         return TC_EMALFORMED;
     const Cometbft__Wrapper *wrapper = m->envelope.base;
-    int rc = encode_frame((uint8_t)wrapper->channel, wrapper->number, &m->statements[0].fields, arena, frame);
+    int rc = encode_frame(self, (uint8_t)wrapper->channel, wrapper->number, m->statements, arena, frame);
     for (uint32_t i = 1; rc == 0 && i < m->statement_count; i++) {
         struct tc_slice part, before = *frame;
         if (!tc_cometbft_is(&m->statements[i], &cometbft__block_part__descriptor))
             continue;
-        rc = encode_frame((uint8_t)wrapper->channel, TC_COMETBFT_TYPE_BLOCK_PART & 0xff, &m->statements[i].fields,
-                          arena, &part);
+        rc = encode_part(self, (uint8_t)wrapper->channel, m->statements[i], arena, &part);
         uint8_t *both = rc == 0 ? tc_arena_alloc(arena, before.len + part.len) : NULL;
         if (rc == 0 && !both)
             return TC_ELIMIT;
@@ -407,10 +448,11 @@ int tc_cometbft_encode(const struct tc_protocol *self, const struct tc_message *
     return rc;
 }
 
-int tc_cometbft_reencode(const struct tc_message *m, struct tc_arena *arena, struct tc_message *out)
+int tc_cometbft_reencode(const struct tc_protocol *self, const struct tc_message *m, struct tc_arena *arena,
+                         struct tc_message *out)
 {
     struct tc_slice frame;
-    const int rc = tc_cometbft_encode(&tc_cometbft, m, arena, &frame);
+    const int rc = tc_cometbft_encode(self, m, arena, &frame);
     *out = (struct tc_message){.from = m->from, .to = m->to, .conn = m->conn, .touched = true};
-    return rc ? rc : tc_cometbft_decode(&tc_cometbft, frame, arena, out);
+    return rc ? rc : tc_cometbft_decode(self, frame, arena, out);
 }

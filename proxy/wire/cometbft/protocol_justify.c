@@ -8,10 +8,10 @@
 #include "protocol_parts.h"
 #include "reference/tendermint/justify.h"
 
-static const struct tc_tendermint_rules rules = {.protocol = &tc_cometbft, .is_released = true};
-
 static struct tc_justifier *create(const struct tc_protocol_env *env, tc_breach_fn *sink, void *self)
 {
+    const struct tc_tendermint_rules rules = {.protocol = env->protocol ? env->protocol : &tc_cometbft,
+                                              .is_released = true};
     return tc_tendermint_justify_create(&rules, env, sink, self);
 }
 

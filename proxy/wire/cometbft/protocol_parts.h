@@ -55,7 +55,7 @@ enum tc_gather tc_cometbft_gather(const struct tc_protocol *self, struct tc_gath
 int tc_cometbft_build(const struct tc_protocol *self, const char *type, struct tc_arena *arena, struct tc_message *out);
 
 /* Sets kind, phase, view, sequence, value and slot of a statement from its fields. */
-void tc_cometbft_read_neutral(struct tc_statement *s);
+void tc_cometbft_read_neutral(struct tc_statement *s); /* for a row of CometBFT itself */
 
 /* Commits in a message. tc_cometbft_commit_room returns the number of statements that they need.
  * tc_cometbft_add_commits appends each commit as a certificate with its precommits embedded (TC_ELIMIT: the arena is
@@ -72,7 +72,8 @@ int tc_cometbft_proposal_bytes(const Cometbft__Proposal *proposal, const char *c
                                struct tc_slice *bytes);
 
 /* Encodes a changed message and decodes the result, so that all statements match their fields. */
-int tc_cometbft_reencode(const struct tc_message *m, struct tc_arena *arena, struct tc_message *out);
+int tc_cometbft_reencode(const struct tc_protocol *self, const struct tc_message *m, struct tc_arena *arena,
+                         struct tc_message *out);
 
 /* Appends a vote as an embedded statement of `parent`. Ignores NULL and votes of an unknown type. */
 void tc_cometbft_embed_vote(struct tc_message *m, uint16_t parent, Cometbft__Vote *vote);

@@ -1,6 +1,7 @@
 /* Makes a second proposal. It must name a complete block, so a traitor's proposal is gathered with the following block
  * parts before a script receives it. */
 #include "block.h"
+#include "fork.h"
 
 #include "proxy/protocol/editor.h"
 
@@ -41,7 +42,10 @@ enum tc_gather tc_cometbft_gather(const struct tc_protocol *self, struct tc_gath
     const bool step = s && tc_cometbft_is(s, &cometbft__new_round_step__descriptor);
     if (so_far->kept == 0)
         return proposal ? start_gathering(so_far, m) : TC_GATHER_PASS;
-    if (proposal)
+    /* A fork's other message about this round may offer the missing parts, which then come only on request. */
+    const bool is_offer = s && s->type >= tc_cometbft_row_count && s->has_view && s->view == so_far->view &&
+                          s->sequence == so_far->sequence;
+    if (proposal || (is_offer && !self->ask_for_rest))
         return TC_GATHER_LOSE;
     if (step) { /* the node is in a later round and sends no more parts */
         const bool later =
@@ -92,8 +96,8 @@ static bool has_named_hash(const struct tc_statement *s, const Cometbft__Block *
 }
 
 /* Makes the message of proposal and parts for `block`. */
-static int make_proposal(const struct tc_message *like, const Cometbft__Block *block, struct tc_arena *arena,
-                         struct tc_message *out)
+static int make_proposal(const struct tc_protocol *self, const struct tc_message *like, const Cometbft__Block *block,
+                         struct tc_arena *arena, struct tc_message *out)
 {
     struct tc_slice bytes;
     size_t count;
@@ -104,6 +108,13 @@ static int make_proposal(const struct tc_message *like, const Cometbft__Block *b
     struct tc_fields fields = tc_fields_copy(like->statements[0].fields, arena);
     if (!id || !header || !hash || !fields.base || tc_fields_pack(&block->base, arena, &bytes))
         return TC_ELIMIT;
+    ProtobufCMessage *completed = NULL; /* the fork may change the header, too */
+    int rc = tc_fork_complete_block(tc_fork_of(self), arena, &bytes);
+    if (rc == 0 && tc_fork_of(self))
+        rc = tc_fields_unpack(&cometbft__block__descriptor, bytes, arena, &completed);
+    if (rc != 0)
+        return rc;
+    block = completed ? (const Cometbft__Block *)(const void *)completed : block;
     cometbft__block_id__init(id);
     cometbft__part_set_header__init(header);
     if (tc_cometbft_block_parts(bytes, arena, &parts, &count, header) ||
@@ -128,7 +139,8 @@ static int make_proposal(const struct tc_message *like, const Cometbft__Block *b
         block_parts[i].part = &parts[i];
         m.statements[1 + i] = (struct tc_statement){.fields = {&cometbft__block_part__descriptor, &block_parts[i]}};
     }
-    return tc_cometbft_reencode(&m, arena, out);
+    rc = tc_fork_fill(tc_fork_of(self), m.statements, parts, count, arena);
+    return rc != 0 ? rc : tc_cometbft_reencode(self, &m, arena, out);
 }
 
 /* Finds the block of a gathered proposal. Returns why there is none, or NULL. */
@@ -160,7 +172,9 @@ int tc_cometbft_perturb(const struct tc_protocol *self, const struct tc_protocol
         return tc_error_set(err, rc, "%s",
                             rc == TC_EUNSUPPORTED ? "the block has no transactions to leave out"
                                                   : "the second block does not fit");
-    rc = make_proposal(proposal, block, arena, out);
+    rc = make_proposal(self, proposal, block, arena, out);
+    if (rc == TC_ESCRIPT)
+        return tc_error_set(err, rc, "%s", self->failure(self));
     return rc ? tc_error_set(err, rc, "the second proposal cannot be encoded") : 0;
 }
 
@@ -209,7 +223,8 @@ int tc_cometbft_set_block(struct tc_edit *e, const struct tc_message *source)
         return TC_ELIMIT;
     if (!holder->block || !holder->block->header)
         return tc_edit_refuse(e, "a block without a header has no hash");
-    if (renew_data_hash(old, holder->block, e->arena) != 0 || make_proposal(&e->m, holder->block, e->arena, &made) != 0)
+    if (renew_data_hash(old, holder->block, e->arena) != 0 ||
+        make_proposal(e->protocol, &e->m, holder->block, e->arena, &made) != 0)
         return tc_edit_refuse(e, "the block has no hash, or is too large");
     return tc_edit_open(e, made.frame);
 }

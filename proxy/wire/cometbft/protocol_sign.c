@@ -1,5 +1,6 @@
 /* Makes and verifies signatures. Unlike the reference protocols, CometBFT signs a canonical form, which is not sent and
  * contains the chain's id. */
+#include "fork.h"
 #include "keys.h"
 #include "protocol_parts.h"
 #include "proxy/base/cursor.h"
@@ -159,11 +160,12 @@ static bool is_proposal(const struct tc_statement *s)
     return tc_cometbft_is(s, &cometbft__proposal__descriptor);
 }
 
-static int encode_signed_bytes(const struct tc_protocol_env *env, const struct tc_statement *s, struct tc_arena *arena,
-                               struct tc_slice *bytes)
+static int encode_signed_bytes(const struct tc_protocol *self, const struct tc_protocol_env *env,
+                               const struct tc_statement *s, struct tc_arena *arena, struct tc_slice *bytes)
 {
-    return is_vote(s) ? tc_cometbft_vote_bytes(s->fields.base, env->cluster->id, arena, bytes)
-                      : tc_cometbft_proposal_bytes(s->fields.base, env->cluster->id, arena, bytes);
+    const int rc = is_vote(s) ? tc_cometbft_vote_bytes(s->fields.base, env->cluster->id, arena, bytes)
+                              : tc_cometbft_proposal_bytes(s->fields.base, env->cluster->id, arena, bytes);
+    return rc != 0 ? rc : tc_fork_signed_bytes(tc_fork_of(self), env, s->fields, arena, bytes);
 }
 
 /* True if a proposal without a signer may be that of a replica with a key of an unknown scheme. */
@@ -183,11 +185,14 @@ int tc_cometbft_verify(const struct tc_protocol *self, const struct tc_protocol_
         return 0;
     if (s->signer == TC_NODE_NONE)
         return is_proposal(s) && has_unknown_scheme(env) ? TC_EKEY : TC_ESIGNATURE;
-    tc_arena_init(&arena, 4096);
-    /* Only a hash that is much longer than CometBFT accepts makes the bytes too long. */
-    const int rc = encode_signed_bytes(env, s, &arena, &bytes) == 0
-                       ? tc_cometbft_key_verify(env->keys, s->signer, bytes, s->signature)
-                       : TC_ESIGNATURE;
+    tc_arena_init(&arena, tc_fork_of(self) ? TC_MESSAGE_ARENA_MAX : 4096);
+    int rc = encode_signed_bytes(self, env, s, &arena, &bytes);
+    if (rc == TC_ELIMIT) /* only a hash that is much longer than CometBFT accepts makes the bytes too long */
+        rc = TC_ESIGNATURE;
+    if (rc == 0)
+        rc = tc_cometbft_key_verify(env->keys, s->signer, bytes, s->signature);
+    if (rc == 0)
+        rc = tc_fork_verify(tc_fork_of(self), env, s, &arena);
     tc_arena_free(&arena);
     return rc;
 }
@@ -252,13 +257,14 @@ static uint16_t find_signer(const struct tc_protocol_env *env, struct tc_slice b
     return TC_NODE_NONE;
 }
 
-static uint16_t find_proposer(const struct tc_protocol_env *env, const struct tc_statement *s)
+static uint16_t find_proposer(const struct tc_protocol *self, const struct tc_protocol_env *env,
+                              const struct tc_statement *s)
 {
     uint16_t node = TC_NODE_NONE;
     struct tc_arena arena;
     struct tc_slice bytes;
     tc_arena_init(&arena, 4096);
-    if (encode_signed_bytes(env, s, &arena, &bytes) == 0)
+    if (encode_signed_bytes(self, env, s, &arena, &bytes) == 0)
         node = find_signer(env, bytes, s->signature);
     tc_arena_free(&arena);
     return node;
@@ -273,7 +279,7 @@ void tc_cometbft_attribute(const struct tc_protocol *self, const struct tc_proto
         if (is_vote(s))
             s->signer = find_node(env, ((const Cometbft__Vote *)s->fields.base)->validator_address);
         else if (is_proposal(s))
-            s->signer = find_proposer(env, s);
+            s->signer = find_proposer(self, env, s);
         if (s->origin == TC_ORIGIN_DIRECT && s->signer != TC_NODE_NONE && s->signer != m->from)
             s->origin = TC_ORIGIN_RELAYED; /* gossip: nodes relay messages of others */
     }
@@ -291,7 +297,8 @@ static ProtobufCBinaryData make_signature(const struct tc_protocol_env *env, uin
     return (ProtobufCBinaryData){signature.len, (uint8_t *)(uintptr_t)signature.data};
 }
 
-static int sign_vote(const struct tc_protocol_env *env, Cometbft__Vote *vote, uint16_t node, struct tc_arena *arena)
+/* Sets what a vote has beside its signature. */
+static int prepare_vote(const struct tc_protocol_env *env, Cometbft__Vote *vote, uint16_t node, struct tc_arena *arena)
 {
     struct tc_slice bytes;
     uint8_t *address = tc_arena_alloc(arena, TC_KEY_ADDRESS_SIZE);
@@ -308,20 +315,22 @@ static int sign_vote(const struct tc_protocol_env *env, Cometbft__Vote *vote, ui
             return TC_ELIMIT;
         vote->extension_signature = make_signature(env, node, bytes, arena);
     }
-    if (tc_cometbft_vote_bytes(vote, env->cluster->id, arena, &bytes))
-        return TC_ELIMIT;
-    vote->signature = make_signature(env, node, bytes, arena);
-    return vote->signature.data ? 0 : TC_ELIMIT;
+    return 0;
 }
 
-static int sign_proposal(const struct tc_protocol_env *env, Cometbft__Proposal *proposal, uint16_t node,
-                         struct tc_arena *arena)
+static int sign_statement(const struct tc_protocol *self, const struct tc_protocol_env *env, struct tc_statement *s,
+                          uint16_t node, struct tc_arena *arena)
 {
+    struct tc_field_value signature = {.type = TC_FIELD_BYTES};
     struct tc_slice bytes;
-    if (tc_cometbft_proposal_bytes(proposal, env->cluster->id, arena, &bytes))
-        return TC_ELIMIT;
-    proposal->signature = make_signature(env, node, bytes, arena);
-    return proposal->signature.data ? 0 : TC_ELIMIT;
+    int rc = is_vote(s) ? prepare_vote(env, s->fields.base, node, arena) : 0;
+    if (rc == 0)
+        rc = encode_signed_bytes(self, env, s, arena, &bytes);
+    if (rc == 0)
+        rc = tc_cometbft_key_sign(env->keys, node, bytes, arena, &signature.bytes);
+    if (rc == 0)
+        rc = tc_fields_set(s->fields, "signature", 0, &signature, arena);
+    return rc != 0 ? rc : tc_fork_sign(tc_fork_of(self), env, s, node, arena);
 }
 
 int tc_cometbft_sign(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_message *m,
@@ -340,11 +349,9 @@ int tc_cometbft_sign(const struct tc_protocol *self, const struct tc_protocol_en
     first->fields = tc_fields_copy(first->fields, arena);
     if (!first->fields.base)
         return TC_ELIMIT;
-    int rc = is_vote(first)       ? sign_vote(env, first->fields.base, node, arena)
-             : is_proposal(first) ? sign_proposal(env, first->fields.base, node, arena)
-                                  : 0; /* other messages are not signed */
+    int rc = is_vote(first) || is_proposal(first) ? sign_statement(self, env, first, node, arena) : 0;
     if (rc == 0)
-        rc = tc_cometbft_reencode(&copy, arena, out);
+        rc = tc_cometbft_reencode(self, &copy, arena, out);
     if (rc == 0)
         tc_cometbft_attribute(self, env, out);
     return rc;

@@ -113,7 +113,7 @@ static int read_id(struct tc_home *home, struct tc_error *err)
     return status;
 }
 
-int tc_home_parse(struct tc_slice config, const struct tc_invocation *invocation, bool is_chain,
+int tc_home_parse(struct tc_slice config, const struct tc_invocation *invocation, bool is_chain, const char *names,
                   struct tc_settings *settings, struct tc_cometbft_places *places, struct tc_error *err)
 {
     const bool is_tendermint = strcmp(invocation->program, "tendermint") == 0; /* CometBFT's name until v0.34.24 */
@@ -122,7 +122,8 @@ int tc_home_parse(struct tc_slice config, const struct tc_invocation *invocation
         {(const uint8_t *)invocation->environment.texts, invocation->environment.len},
         is_chain        ? invocation->program
         : is_tendermint ? "TM"
-                        : NULL};
+                        : NULL,
+        names};
     return tc_cometbft_config_parse(config, &start, settings, places, err);
 }
 
@@ -140,7 +141,9 @@ static int parse_home(struct tc_home *home, struct tc_error *err)
     if (!(is_running && tc_invocation_of_process(&process, home->invocation)) && spec->commands)
         tc_invocation_of_command(&spec->nodes[node].start, home->invocation);
     const bool is_chain = access(find_file(home, TC_COMETBFT_CHAIN_FILE, path), F_OK) == 0;
-    if (tc_home_parse(home->config, home->invocation, is_chain, &home->settings, &home->places, err) < 0)
+    const struct tc_protocol *protocol = tc_protocol_find(spec->protocol);
+    if (tc_home_parse(home->config, home->invocation, is_chain, protocol ? protocol->setting_names : NULL,
+                      &home->settings, &home->places, err) < 0)
         return tc_error_wrap(err, "%s/%s", home->path, tc_cometbft_settings.file);
     return 0;
 }

@@ -38,7 +38,7 @@ bool tc_home_find_peer(const struct tc_home *from, const struct tc_home *to, cha
 
 /* Parses the text of config.toml with what the invocation overrides. `is_chain`: the home has TC_COMETBFT_CHAIN_FILE.
  */
-int tc_home_parse(struct tc_slice config, const struct tc_invocation *invocation, bool is_chain,
+int tc_home_parse(struct tc_slice config, const struct tc_invocation *invocation, bool is_chain, const char *names,
                   struct tc_settings *settings, struct tc_cometbft_places *places, struct tc_error *err);
 
 /* As tc_homes_class.settings. */

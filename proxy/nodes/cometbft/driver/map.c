@@ -42,7 +42,7 @@ static void read_book(struct tc_crawl *crawl, uint16_t node)
 static void open_home(struct tc_crawl *crawl, uint16_t node)
 {
     tc_mapping_ping(crawl->mapping);
-    struct tc_process_home *home = tc_process_home_open(&crawl->mapping->replicas[node].process);
+    struct tc_process_home *home = tc_process_home_open(&crawl->mapping->replicas[node].process, NULL);
     if (!home || !home->has_settings) {
         free(home);
         return;

@@ -21,6 +21,7 @@
 struct search {
     const struct tc_inspected *process;
     struct tc_process_home *home; /* the latest candidate */
+    const char *names;            /* as tc_protocol.setting_names */
     struct tc_row open_files;
     bool needs_store; /* a candidate must lead to the open block store */
     uint32_t candidates;
@@ -53,9 +54,9 @@ static void read_settings(const struct search *s)
     struct tc_process_home *home = s->home;
     const ssize_t len = ask_file(s, TC_PROCESS_FILE, tc_cometbft_settings.file, home->config, sizeof home->config);
     home->settings = (struct tc_settings){.files = tc_cometbft_files};
-    home->has_settings =
-        len >= 0 && tc_home_parse((struct tc_slice){(const uint8_t *)home->config, (size_t)len}, &home->invocation,
-                                  has_file(s, TC_COMETBFT_CHAIN_FILE), &home->settings, &home->places, NULL) == 0;
+    home->has_settings = len >= 0 && tc_home_parse((struct tc_slice){(const uint8_t *)home->config, (size_t)len},
+                                                   &home->invocation, has_file(s, TC_COMETBFT_CHAIN_FILE), s->names,
+                                                   &home->settings, &home->places, NULL) == 0;
 }
 
 static bool is_store_open(const struct search *s, const char *ending)
@@ -181,13 +182,14 @@ static bool find_by_command(struct search *s)
     return false;
 }
 
-struct tc_process_home *tc_process_home_open(const struct tc_inspected *process)
+struct tc_process_home *tc_process_home_open(const struct tc_inspected *process, const char *names)
 {
     struct search *s = calloc(1, sizeof *s);
     struct tc_process_home *home = s ? calloc(1, sizeof *home) : NULL;
     if (home) {
         s->process = process;
         s->home = home;
+        s->names = names;
     }
     if (home && !(tc_invocation_of_process(process, &home->invocation) && (find_by_store(s) || find_by_command(s)))) {
         free(home);
@@ -214,9 +216,9 @@ static bool read_chain_id(const struct tc_inspected *process, const struct tc_pr
     return found;
 }
 
-bool tc_cometbft_process_settings(const struct tc_inspected *process, struct tc_settings *settings)
+bool tc_cometbft_process_settings(const struct tc_inspected *process, const char *names, struct tc_settings *settings)
 {
-    struct tc_process_home *home = tc_process_home_open(process);
+    struct tc_process_home *home = tc_process_home_open(process, names);
     const bool is_read = home && home->has_settings;
     if (is_read)
         *settings = home->settings;
@@ -226,7 +228,7 @@ bool tc_cometbft_process_settings(const struct tc_inspected *process, struct tc_
 
 bool tc_cometbft_recognise(const struct tc_inspected *process, struct tc_program *program)
 {
-    struct tc_process_home *home = tc_process_home_open(process);
+    struct tc_process_home *home = tc_process_home_open(process, NULL);
     const bool is_node = home && (read_chain_id(process, home, GENESIS_HEAD, program->id) ||
                                   read_chain_id(process, home, GENESIS_MAX, program->id));
     if (is_node) {

@@ -17,12 +17,12 @@ struct tc_process_home {
 };
 
 /* The caller frees the result. NULL: the process is no node or may not be read, or out of memory. */
-struct tc_process_home *tc_process_home_open(const struct tc_inspected *process);
+struct tc_process_home *tc_process_home_open(const struct tc_inspected *process, const char *names);
 
 /* As tc_homes_class.recognise. Sets protocol, id and home, and the ports if config.toml can be read. */
 bool tc_cometbft_recognise(const struct tc_inspected *process, struct tc_program *program);
 
 /* As tc_homes_class.process_settings. */
-bool tc_cometbft_process_settings(const struct tc_inspected *process, struct tc_settings *settings);
+bool tc_cometbft_process_settings(const struct tc_inspected *process, const char *names, struct tc_settings *settings);
 
 #endif
