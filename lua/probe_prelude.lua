@@ -260,6 +260,8 @@ local function ask_question(where, probe, c, q)
   local answer, details
   if q.restarts and not c:can "restart" then
     answer, details = "skipped", "turncoat cannot restart these replicas"
+  elseif q.restarts and not c.stores_votes then
+    answer, details = "skipped", "the replicas store no votes"
   else
     answer, details = probe.ask(c, q.given)
   end

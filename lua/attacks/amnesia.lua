@@ -14,6 +14,7 @@ return attack "amnesia" {
     .. "for the same view.",
   source   = "narwhal issue 488; aptos issue 18298; babylon-node issue 243 (what a restart forgot)",
   tags     = { "safety", "durability", "crash" },
+  needs    = { "stored votes" },
   kinds    = { "propose", "vote?", "certificate?", "view_change?", "new_view?", "sync?", "request?" },
   args     = {
     after = { "vote", "when the replica is killed: after its \"vote\", or after its \"timeout\" in the "

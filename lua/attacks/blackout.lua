@@ -6,6 +6,7 @@ return attack "blackout" {
     .. "start again and keep what they have acknowledged. Needs --world virtual.",
   source   = "Alagappan et al., Correlated crash vulnerabilities, OSDI'16",
   tags     = { "durability", "operations", "disk", "machine", "walk" },
+  needs    = { "stored votes" },
   kinds    = "all",
   args     = Tries.add_args {
     lose  = { "", "which unsynced data is lost: \"all\", \"suffix\" or \"torn\". By default all at first, and then the seed decides" },

@@ -33,6 +33,7 @@ return attack "lost-fsync" {
     .. "traitor sends it a different proposal for the same view. Needs --world virtual.",
   source   = "Rebello et al., Can applications recover from fsync failures?, ATC'20",
   tags     = { "safety", "durability", "operations", "disk", "machine" },
+  needs    = { "stored votes" },
   kinds    = { "propose", "vote", "certificate?", "view_change?", "new_view?", "sync?", "request?" },
   args     = {
     down  = { 0.02, "how long the replica stays down, in seconds", min = 0 },

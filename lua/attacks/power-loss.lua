@@ -22,6 +22,7 @@ return attack "power-loss" {
     .. "sends it a different proposal for the same view. It also loses power inside its writes. Needs --world virtual.",
   source   = "Pillai et al., All file systems are not created equal, OSDI'14",
   tags     = { "safety", "durability", "operations", "disk", "machine", "walk" },
+  needs    = { "stored votes" },
   kinds    = { "propose", "vote?", "certificate?", "view_change?", "new_view?", "sync?", "request?", "reply?" },
   args     = Tries.add_args {
     after = { "vote", "when the replica loses power: after its \"vote\", its \"timeout\", or its \"reply\" to a client" },

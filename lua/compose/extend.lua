@@ -5,7 +5,7 @@ local paths, copy = host.import("paths"), host.import("nodes").copy
 local LAYERS_MAX, REPLICAS_MAX = 8, 128
 local SECRET_BYTES_MIN = 5 -- shorter values are ids and ports
 local DIRECTORY_FILES = { "cluster.lua", "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml" }
-local IDENTIFYING_KEYS = { "name", "address", "key", "public_key", "identity", "tls", "home", "log", "data" }
+local IDENTIFYING_KEYS = { "name", "address", "key", "bls_key", "public_key", "identity", "tls", "home", "log", "data" }
 
 ---@class Layer
 ---@field entries table what the file says

@@ -6,7 +6,7 @@ return attack "diem-vote-once" {
   summary = "A replica votes for one block in a round, even after a restart.",
   source = "DiemBFT v4, 2021, section 3, Safety",
   tags = { "conformance" },
-  needs = { "rules diem" },
+  needs = { "rules diem", "stored votes" },
   phases = { before = 0.1, during = 0.1, after = 0.1 },
   brief = true,
   run = function(c)

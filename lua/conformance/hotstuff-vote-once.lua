@@ -7,7 +7,7 @@ return attack "hotstuff-vote-once" {
   summary = "A replica votes for one block in a view, even after a restart.",
   source = "Yin et al., arXiv 1803.05069, section 4, lemma 1",
   tags = { "conformance" },
-  needs = { "rules hotstuff" },
+  needs = { "rules hotstuff", "stored votes" },
   phases = { before = 0.1, during = 0.1, after = 0.1 },
   brief = true,
   run = function(c)

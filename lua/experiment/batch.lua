@@ -81,6 +81,8 @@ end
 function Batch:is_possible(cell)
   local restarts = cell.incident and cell.incident.restarts or cell.moment and cell.moment.restarts
   if (restarts or cell.state.restarts) and not self.c:can "restart" then return false end
+  local row = cell.incident or cell.moment
+  if row and row.needs_stored_votes and not self.c.stores_votes then return false end
   if cell.state.is_alone and not states.has_stable_leader(self.c) then return false end
   if self.options.votes_once and needs_second_vote(cell) then return false end
   return self.traitor ~= nil or not cell.lie and cell.source ~= "own" and not cell.state.needs_traitor

@@ -15,6 +15,7 @@ local REVERSED_MAX = 8 -- steps that arrive in reverse order
 ---@field family string the pairs combine each state with one row of each family
 ---@field source? "own" it begins with the traitor's message, and not with that of a correct replica
 ---@field restarts? boolean
+---@field needs_stored_votes? boolean it restarts more than f replicas
 ---@field begin fun(stage: experiment.Stage, m: turncoat.Message) gets that message
 
 -- ---- cuts ----
@@ -218,6 +219,7 @@ local incidents = {
     family = "a restart of all",
     text = "all replicas restart",
     begin = restart_all,
+    needs_stored_votes = true,
     restarts = true,
   },
 }

@@ -13,6 +13,7 @@ local TIMERS_MAX = 512
 ---@field replaces? boolean the genuine message does not arrive, so it must be the traitor's
 ---@field distance? integer the lies are moved by so many views, sequence numbers and epochs, each by itself
 ---@field restarts? boolean
+---@field needs_stored_votes? boolean its restart would be a second fault beside the traitor
 ---@field presses? string[] the states in which it presses a finding to its harm. A walk has it only after that finding
 ---@field begin? fun(stage: experiment.Stage): experiment.Split? is called when the stage begins
 
@@ -107,7 +108,7 @@ local moments = {
   },
   { name = "early", text = "for the next view, sequence number and epoch", deliver = send_ahead, distance = 1 },
   { name = "late", text = "for the previous view, sequence number and epoch", deliver = send_ahead, distance = -1 },
-  { name = "restart", text = "after its receiver has restarted", deliver = send_after_restart, restarts = true },
+  { name = "restart", text = "after its receiver has restarted", deliver = send_after_restart, restarts = true, needs_stored_votes = true },
   { name = "restart-next", text = "just before its receiver restarts", deliver = send_before_restart, restarts = true },
   {
     name = "split",

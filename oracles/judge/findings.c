@@ -7,6 +7,8 @@
  * that was only wiped may forget its earlier promises, but it must keep new ones, must not crash, must catch up, and
  * must execute what the others did. A detector that names a correct replica has found a violation.
  *
+ * If replicas store no votes, one that has restarted is in the Byzantine set for the sequence numbers of restarts.h.
+ *
  * A wrong clock, a slow processor or a bad disk never makes a replica Byzantine. The replica must not equivocate,
  * disagree or forget its promises, however many replicas have such a fault.
  *
@@ -177,6 +179,27 @@ static struct tc_finding *find_finding_place(struct tc_judge *judge, struct subs
     return &subscriber->findings[count];
 }
 
+/* The replicas that count as faulty for this finding because they have restarted. No restart excuses a lost decision or
+ * a crash. */
+static struct tc_nodeset find_forgetful(const struct tc_judge *judge, const struct tc_oracle_class *oracle,
+                                        const struct tc_finding *finding)
+{
+    const struct tc_judge *own = tc_judge_of_group(judge, finding->group);
+    const bool rests_on_votes = (finding->property == TC_SAFETY || finding->property == TC_DETECTOR) &&
+                                oracle != &tc_oracle_durability && oracle != &tc_oracle_crashes;
+    return rests_on_votes ? tc_restarts_find_faulty(&own->restarts, &own->env, finding) : (struct tc_nodeset){0};
+}
+
+/* Whether a restarted replica did it, alone or with traitors. As a wiped one, it must decide what the others do. */
+static bool is_excused_by_restart(const struct tc_judge *judge, const struct tc_oracle_class *oracle,
+                                  const struct tc_finding *finding)
+{
+    const struct tc_nodeset forgetful = find_forgetful(judge, oracle, finding);
+    const struct tc_nodeset others = tc_nodeset_without(&finding->suspects, &forgetful);
+    return !oracle->binds_wiped && !tc_nodeset_equal(&others, &finding->suspects) &&
+           tc_nodeset_subset(&others, &judge->faults.signed_for);
+}
+
 /* Copies the finding to `place`, with what the judge adds. The evidence's bytes stay borrowed. */
 static void complete_finding(const struct tc_judge *judge, const struct subscriber *subscriber,
                              const struct tc_finding *finding, struct tc_finding *place)
@@ -185,6 +208,10 @@ static void complete_finding(const struct tc_judge *judge, const struct subscrib
     *place = *finding;
     place->oracle = subscriber->judgement.oracle->name;
     place->faults = own->faults;
+    const struct tc_nodeset forgetful = find_forgetful(judge, subscriber->judgement.oracle, finding);
+    const struct tc_nodeset added = tc_nodeset_without(&forgetful, &own->faults.signed_for);
+    tc_nodeset_union(&place->faults.signed_for, &added);
+    tc_nodeset_union(&place->faults.wiped, &added);
     place->mix = tc_halt_find_mix(&own->halt, place);
     place->undecided = own->decided + 1;
     place->order = judge->order;
@@ -269,6 +296,7 @@ void tc_judge_report(void *self, const struct tc_finding *finding)
     if (is_waived_crash(judge, subscriber, finding))
         return;
     if ((finding->property == TC_SAFETY && is_among_traitors(judge, subscriber->judgement.oracle, finding)) ||
+        is_excused_by_restart(judge, subscriber->judgement.oracle, finding) ||
         tc_judge_set_aside(judge, subscriber, finding))
         return;
     struct tc_finding whole;
@@ -276,6 +304,10 @@ void tc_judge_report(void *self, const struct tc_finding *finding)
     complete_finding(judge, subscriber, finding, &whole);
     if (mark && !judge->config.ignores_marks && tc_judge_keep_marked(judge, subscriber, &whole, mark))
         return;
+    /* The replicas become correct again, but a fork that they were allowed to make stays. */
+    const bool has_restarts = !tc_nodeset_equal(&whole.faults.wiped, &judge->faults.wiped);
+    if (has_restarts && !judge->groups && !judge->captured_order && tc_judge_weigh(judge, &whole) == TC_EXPECTED)
+        judge->captured_order = judge->order;
     store_finding(judge, subscriber, &whole);
     tc_judge_recount(judge);
     if (judge->listener && tc_judge_is_final(judge, subscriber))

@@ -11,6 +11,7 @@
 #include "oracles/facts/pace.h"
 #include "proxy/base/notes.h"
 #include "resets.h"
+#include "restarts.h"
 
 #define SUBSCRIBERS_MAX (40 + TC_OWN_ORACLES_MAX)
 #define GAPS_MAX        5  /* names that tc_judge_leave_open gets */
@@ -48,6 +49,7 @@ struct tc_judge {
     struct tc_judge_config config;
     struct tc_oracle_env env;
     struct tc_faults faults; /* as of the last TC_OBS_FAULTS; oracles read it through env */
+    struct tc_restarts restarts;
     uint32_t n, f;
     uint64_t attack_end_ns; /* when the attack last could cause faults; 0: it still can, or there is none */
     uint64_t decided;       /* highest sequence number executed */
@@ -80,8 +82,8 @@ struct tc_judge {
     char place[400];     /* of the last TC_METER_PLACE, for the crash of `place_node`; "": none */
     uint16_t place_node;
     struct tc_judge_groups *groups; /* the judges of a cluster's groups; NULL: it has none, or this is one */
-    uint64_t
-        captured_order; /* `order` of the cluster's judge when traitors first held a committee of a group; 0: never */
+    uint64_t captured_order; /* `order` of the cluster's judge when the faulty replicas first held a committee of a
+                                group, or broke safety by restarts beyond f; 0: never */
     tc_judge_listener_fn *listener; /* NULL: none */
     void *listener_self;
     struct tc_excuses *excuses; /* owned; the oracles of a group use those of the cluster's judge */

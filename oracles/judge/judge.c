@@ -158,6 +158,7 @@ void tc_judge_free(struct tc_judge *judge)
         free_findings(&judge->subscribers[i]);
     }
     free(judge->waived);
+    tc_restarts_free(&judge->restarts);
     tc_judge_free_groups(judge->groups);
     tc_executions_free(judge->env.executions);
     tc_derived_free(judge->env.derived);
@@ -321,6 +322,8 @@ void tc_judge_observe(struct tc_judge *judge, const struct tc_observation *obser
         tc_unread_observe(judge->env.unread, judge->config.protocol, judge->config.env.cluster, observation);
     if (judge->lies.forged)
         tc_lies_observe(&judge->lies, &judge->env, observation);
+    if (judge->config.env.cluster->forgets_votes && !tc_restarts_observe(&judge->restarts, &judge->env, observation))
+        judge->out_of_memory = true;
     if (observation->kind != TC_OBS_MESSAGE)
         note_observation(judge, observation);
     if (judge->groups)

@@ -136,7 +136,7 @@ struct tc_message {
     struct tc_fields envelope; /* decoded envelope; base NULL if !decoded */
     struct tc_statement *statements; /* [0] is the message itself, then embedded ones, parents first */
     uint32_t statement_count;
-    const void *parts; /* what a described protocol needs to encode it again (proxy/wire/described) */
+    const void *parts; /* what a protocol with a file needs to encode it again (proxy/wire) */
 };
 
 /* ---- verdicts and decisions ---- */

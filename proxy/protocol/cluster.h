@@ -54,6 +54,7 @@ struct tc_cluster {
     bool waits_for_work;       /* no decision is expected while there are no requests */
     bool loses_for_good; /* a message lost without a cut connection is not sent again, whatever tc_protocol.loss is */
     bool retransmits;    /* it is sent again, whatever tc_protocol.loss is */
+    bool forgets_votes;  /* replicas store no votes, so a restart is one of the f faults (oracles/judge/restarts.h) */
     char settings[TC_SETTINGS_SIZE]; /* a JSON object with values for tc_protocol.settings; "": none */
     /* Simulation only: leaders of views 0 … leader_count-1, for tc_protocol_dictated_leader. */
     uint8_t leaders[TC_LEADERS_MAX];

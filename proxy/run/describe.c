@@ -134,6 +134,8 @@ static void add_cluster(struct tc_buf *t, struct tc_run *run)
                       (double)c->decision_wait_ns / 1e9);
     if (tc_scenario_recovery_bound_ns(run->scenario))
         tc_buf_format(t, "  recovery_bound = %.9g,\n", (double)tc_scenario_recovery_bound_ns(run->scenario) / 1e9);
+    if (c->forgets_votes)
+        tc_buf_add(t, "  stores_votes = false,\n");
     if (c->waits_for_work)
         tc_buf_add(t, "  idles = true,\n");
     if (c->settings[0]) {

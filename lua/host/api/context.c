@@ -30,6 +30,7 @@ enum field {
     F_TRACKS_PEERS,
     F_RETRANSMITS,
     F_CATCHES_UP,
+    F_STORES_VOTES,
     F_AUTHENTICATED,
     F_ROUNDS,
     F_FIRST_ROUND,
@@ -64,6 +65,7 @@ static const struct {
               {"tracks_peers", F_TRACKS_PEERS},
               {"retransmits", F_RETRANSMITS},
               {"catches_up", F_CATCHES_UP},
+              {"stores_votes", F_STORES_VOTES},
               {"authenticated", F_AUTHENTICATED},
               {"rounds", F_ROUNDS},
               {"first_round", F_FIRST_ROUND},
@@ -390,6 +392,8 @@ static bool has_trait(const struct tc_script *script, enum field field)
         return retransmits(script);
     case F_CATCHES_UP:
         return tc_protocol_loss(script->protocol, script->env.cluster) != TC_LOSS_FINAL;
+    case F_STORES_VOTES:
+        return !script->env.cluster->forgets_votes;
     case F_TRACKS_PEERS:
         return script->protocol->tracks_peers;
     default:
@@ -443,6 +447,7 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
     case F_AUTHENTICATED:
     case F_RETRANSMITS:
     case F_CATCHES_UP:
+    case F_STORES_VOTES:
     case F_TRACKS_PEERS:
     case F_ROUNDS:
         lua_pushboolean(L, has_trait(script, field));

@@ -1,6 +1,6 @@
 /* The entry `needs` of an attack: parts that a protocol must have. Each is "KIND in KIND", "PHASE votes", "parent",
- * "time", "rounds", "retransmission", "catch-up", "two phases", "rules PRESET [[no] KEY]" or "family NAME [KEY]", or
- * several of these with " or " between them. */
+ * "time", "rounds", "retransmission", "catch-up", "stored votes", "two phases", "rules PRESET [[no] KEY]" or "family
+ * NAME [KEY]", or several of these with " or " between them. */
 #include "internal.h"
 
 #include "plain.h"
@@ -97,6 +97,8 @@ static enum presence find_part(const struct tc_protocol *protocol, const char *l
         snprintf(text, size, "replicas that catch up (no `loss = \"final\"`)");
         return protocol && protocol->loss != TC_LOSS_FINAL ? PRESENT : LACKED;
     }
+    if (strcmp(part, "stored votes") == 0) /* only a cluster file denies it */
+        return PRESENT;
     if (strcmp(part, "two phases") == 0) {
         snprintf(text, size, "exactly two voting phases");
         return protocol && count_phases(protocol) == 2 ? PRESENT : LACKED;
@@ -154,6 +156,10 @@ bool tc_script_lacks(const struct tc_protocol *protocol, const struct tc_script_
     for (uint32_t i = 0; i < attack->need_count; i++) {
         if (find_need(protocol, attack->lua_dir, attack->needs[i], text, size) != PRESENT)
             return true;
+        if (attack->forgets_votes && strcmp(attack->needs[i], "stored votes") == 0) {
+            snprintf(text, size, "replicas that store their votes (the cluster file has `stores_votes = false`)");
+            return true;
+        }
         if (attack->is_loss_final &&
             (strcmp(attack->needs[i], "retransmission") == 0 || strcmp(attack->needs[i], "catch-up") == 0)) {
             snprintf(text, size, "replicas that make up for lost messages (the cluster file has `loss = \"final\"`)");

@@ -135,6 +135,7 @@ static int load_script(const struct tc_script_config *config, struct tc_script *
     static const struct tc_layout unknown_layout;
     script->protocol = config->protocol;
     script->env = config->env;
+    script->info.forgets_votes = config->env.cluster && config->env.cluster->forgets_votes;
     script->info.is_loss_final = config->env.cluster && config->env.cluster->loses_for_good;
     script->ledger = config->ledger;
     script->seed = config->seed;

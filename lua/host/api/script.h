@@ -40,6 +40,7 @@ struct tc_script_info {
     uint32_t protocol_count;           /* 0: any protocol */
     char needs[8][TC_SCRIPT_NEED_MAX]; /* parts that a protocol must have */
     uint32_t need_count;
+    bool forgets_votes;           /* as in the cluster for which it was loaded */
     bool is_loss_final;           /* the cluster for which it was loaded says so, whatever the protocol says */
     char require[8][TC_NAME_MAX]; /* claims and oracles that its runs must show */
     uint32_t require_count;

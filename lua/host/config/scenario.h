@@ -174,6 +174,7 @@ struct tc_cluster_node {
     uint16_t link_ports[TC_REPLICAS_MAX]; /* by dialler: port of the proxy's listener for it; 0 = not given */
     char key[TC_PATH_MAX];                /* file with its secret key, for foreign keys perhaps FILE#FIELD; "" = none */
     char public_key[TC_PATH_MAX];         /* hex, for foreign keys perhaps a file; "" = not given */
+    char bls_key[TC_PATH_MAX];            /* as `key`, with its key of BLS if it signs with another scheme too */
     char identity[TC_PATH_MAX];           /* as `key`, with the key of its links; "" = `key` is that, too */
     char log[TC_PATH_MAX];                /* file or FIFO with its lines, or a pattern with *; "" = none */
     struct tc_texts log_command;          /* prints its lines, in place of `log` */

@@ -247,6 +247,7 @@ static void read_replica(struct tc_reader *r, struct tc_cluster_spec *spec, uint
     read_address(r, table, path, "listen", node->listen);
     read_link_ports(r, table, path, node);
     tc_read_string(r, table, path, "key", node->key, sizeof node->key);
+    tc_read_string(r, table, path, "bls_key", node->bls_key, sizeof node->bls_key);
     tc_read_string(r, table, path, "identity", node->identity, sizeof node->identity);
     tc_read_string(r, table, path, "key_password", node->key_password, sizeof node->key_password);
     read_own_public_key(r, table, path, spec->protocol, node);
@@ -413,6 +414,9 @@ static void read_tunables(struct tc_reader *r, int table, struct tc_cluster_spec
         cluster->retransmits = way == 0;
         cluster->loses_for_good = way == 1;
     }
+    if (lua_getfield(r->L, table, "stores_votes") != LUA_TNIL)
+        cluster->forgets_votes = !tc_read_flag(r, table, "stores_votes", "stores_votes", "true or false");
+    lua_pop(r->L, 1);
     tc_reads_read(r, table, spec);
     read_udp(r, table, spec);
     if (cluster->view_timeout_max_ns < cluster->view_timeout_ns)

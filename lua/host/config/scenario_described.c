@@ -67,6 +67,7 @@ void tc_home_files_read(struct tc_reader *r, const char *path, const char *proto
     if (!files || !node->home[0])
         return;
     find_file(&home, files->key, true, node->key);
+    find_file(&home, files->bls_key, false, node->bls_key);
     find_file(&home, files->public_key, true, node->public_key);
     if (files->identity && !node->identity[0] && !strpbrk(files->identity, "*?[{")) /* the node may yet make it */
         snprintf(node->identity, sizeof node->identity, "%s/%s", node->home, files->identity);

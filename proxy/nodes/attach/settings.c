@@ -58,7 +58,8 @@ bool tc_run_signs_remotely(const struct tc_run_nodes *nodes, uint16_t node)
 {
     struct tc_settings now;
     const pid_t pid = nodes->live && nodes->driver->homes ? tc_run_lab_process(nodes, node) : 0;
-    return pid > 0 && nodes->driver->homes->process_settings(&(struct tc_inspected){.pid = pid}, &now)
+    return pid > 0 && nodes->driver->homes->process_settings(&(struct tc_inspected){.pid = pid},
+                                                             nodes->session->protocol->setting_names, &now)
                ? now.signs_remotely
                : settings[node].signs_remotely;
 }
@@ -69,7 +70,8 @@ static int read_settings(const struct tc_run_nodes *nodes, uint16_t node, struct
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
     const struct tc_homes_class *homes = nodes->driver->homes;
     struct tc_inspected process = {.pid = nodes->is_running ? 0 : tc_run_lab_process(nodes, node)};
-    if ((process.pid > 0 || tc_running_inspect(node, &process)) && homes->process_settings(&process, &settings[node]))
+    if ((process.pid > 0 || tc_running_inspect(node, &process)) &&
+        homes->process_settings(&process, nodes->session->protocol->setting_names, &settings[node]))
         tc_nodeset_add(&confirmed, node);
     if (tc_nodeset_has(&confirmed, node))
         return 1;
