@@ -1,7 +1,7 @@
 -- Turns what correct replicas did against the final description into questions. The description stays as it is. A
 -- weaker line is only offered, and the owner decides whether to write it.
 local conflicts, facts, families = require "init.conflicts", require "init.facts", require "init.families"
-local lists = require "lists"
+local lists, runs = require "lists", require "init.runs"
 
 ---@class Breaches
 local breaches = {}
@@ -143,6 +143,20 @@ end
 function breaches.note_halts(setup, model)
   ask_about_loss(setup, model)
   ask_about_halt(setup, model)
+end
+
+---@param model Model
+---@param run Run of the attack amnesia
+function breaches.ask_about_votes(model, run)
+  local finding = lists.find(runs.list_findings { run }, function(finding) return finding.oracle ~= "crashes" end)
+  if not finding and (run.exit == 0 or not model.stock) then return end
+  conflicts.add(model, {
+    summary = finding and "a restarted replica contradicted its earlier messages" or "a restarted replica was not seen to remember its vote",
+    evidence = finding and describe_finding(finding) or "The run `amnesia` was inconclusive",
+    question = "Do your replicas store their votes, or does a restart count as one of the f faults?",
+    answer = "If they must remember their votes, write stores_votes = true into the cluster file, and the gate tests it. "
+      .. "If they store only their blocks by design, write stores_votes = false",
+  })
 end
 
 -- A misfit that is no finding only says that init may have chosen badly, which the owner's entry settles.

@@ -2,7 +2,7 @@
 -- changes.
 local code, fields, lists, names = host.use "code", host.use "fields", require "lists", host.use "names"
 local items, values = host.use "items", host.use "values"
-local protobuf = require "init.protobuf"
+local ethereum, protobuf = require "init.ethereum", require "init.protobuf"
 local carries = {}
 
 local DEPTH_MAX, SAMPLES = 4, 60
@@ -62,6 +62,7 @@ local function recognise(model, objects, carrier)
         and model.schema.text
         and #fields.list_members(part, model.schema) <= 2
         and not code.is_within(row.value or "", root)
+        and not (is_sent and code.depth(row.view or root) > code.depth(root) + 1) -- a payload with its signature
       if (key == row.key and root == "m") or (not key and not is_slot and (is_sent or is_alike)) then
         candidates[#candidates + 1] =
           { row = row, root = root, score = (is_sent and 2 or 0) + (row.phase == expected and 1 or 0) }
@@ -289,7 +290,8 @@ function carries.find(model)
   -- View changes come last: their copies in other messages show which of their parts may be stripped.
   for _, kind in ipairs { "propose", "certificate", "new_view", "sync", "view_change" } do
     for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == kind end)) do
-      row.carries = search(model, sample_shapes(lists.join { row.own, row.embedded or {} }), row, 1, "m")
+      local has_no_votes = kind == "sync" and ethereum.is_block_exchange(row.name)
+      row.carries = has_no_votes and {} or search(model, sample_shapes(lists.join { row.own, row.embedded or {} }), row, 1, "m")
       if kind == "sync" then place_transfer(model, row) end
       local is_quorum = kind == "certificate" or (kind == "new_view" and model.has_block_views)
       if is_quorum and #row.carries == 0 then row.signers = find_signers(model, row.own[#row.own], "m") end

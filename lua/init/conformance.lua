@@ -40,7 +40,7 @@ function conformance.list_cases(setup, model)
     local case = { test.name, "decisions", "spare", "view_change" }
     case.lack = test.lacks and "it needs " .. test.lacks
     if test.signs then table.move({ "changes", "keys" }, 1, 2, #case + 1, case) end
-    if test.restarts then table.insert(case, "disk") end
+    if test.restarts then table.move({ "disk", "votes" }, 1, 2, #case + 1, case) end
     if test.name:match("^[^-]+") == preset then table.insert(cases, case) end
   end
   if #cases > 0 then return cases end

@@ -25,6 +25,7 @@ local rule, on_decision -- the present step's action for a message; what it does
 local phases = {} -- in the order of voting
 local last_phase, wait -- the phase of the last votes; seconds for a few slots
 local is_described, is_signed = {}, {} -- by type
+local first_senders = {} -- of proposals, by their content
 
 local function get(m, name) return m:has(name) and m[name] or nil end
 
@@ -33,7 +34,14 @@ local function call(m, method, ...) return m[method](m, ...) end
 
 local function is_replica(c, node) return node ~= nil and node < c.n end
 
-local function is_proposal(m) return m.kind == "propose" and is_own(m) end
+-- An outline may not know the signer, or that replicas relay. So a proposal belongs to the first replica that sent it.
+local function is_proposal(m)
+  if m.kind ~= "propose" or not is_own(m) then return false end
+  if report.gossips then return true end
+  local content = m.size .. (get(m, "value") or "") .. m:text()
+  first_senders[content] = first_senders[content] or m.from
+  return first_senders[content] == m.from
+end
 
 -- An outline has no row for view changes yet.
 local function is_complaint(c, m)
@@ -84,7 +92,7 @@ local function await_slots(c, slots)
       kind = "propose",
       timeout = wait,
       where = function(other)
-        return is_own(other)
+        return is_proposal(other)
           and other.occurrence == 0
           and (not before or other.to == before.to or other.from ~= before.from)
       end,
@@ -95,7 +103,7 @@ local function await_slots(c, slots)
 end
 
 local function await_successor(c, leader, seconds)
-  return c:await { kind = "propose", timeout = seconds, where = function(m) return is_own(m) and m.from ~= leader end }
+  return c:await { kind = "propose", timeout = seconds, where = function(m) return is_proposal(m) and m.from ~= leader end }
 end
 
 -- The voter that comes so many places after the leader; by default the last one.
@@ -296,6 +304,7 @@ end
 local function describe_protocol(c)
   if report.kinds then return end
   report.kinds, report.carried, report.has_rules = {}, {}, c.rules ~= nil
+  report.has_rounds = c.rounds
   report.preset = c.rules and c.rules.preset
   report.gossips, report.must_catch_up = c.gossips, c.catches_up
   report.proposal_votes = c.rules and c.rules.proposal_votes

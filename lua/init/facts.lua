@@ -139,7 +139,9 @@ function facts.complete(found, base)
   if sheet then
     values, why = evaluate_protocol(sheet)
   end
-  if values then
+  if values and values.extends then
+    found.whole = found.source
+  elseif values then
     found.protocol, found.values, found.entries = sheet, values, sheets.index(sheet, false)
   else
     found.whole = found.source
@@ -224,6 +226,12 @@ end
 ---@field reason string
 ---@field model Model? the fact may be right and the program wrong, so this model is written for the gate to show that
 ---@field samples string[] bytes or lines of the program
+
+---@class Obstacle the error that ends init when it cannot go on without the maintainer
+---@field question string
+---@field evidence string
+---@field answer string what to write or change
+---@field model Model what was learned; it is written
 
 ---Raises a Contradiction if a person has stated one of the keys. Otherwise it returns.
 ---@param found Facts

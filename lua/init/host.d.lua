@@ -96,6 +96,7 @@
 ---@field sides string[] the names of its side services
 ---@field home string?
 ---@field log string?
+---@field has_rpc boolean
 ---@field organisation string?
 ---@field key string?
 ---@field identity string?
@@ -124,6 +125,7 @@
 ---@field has_names boolean the address of each replica has a host name
 ---@field has_timer boolean the file gives `view_timeout`
 ---@field has_start_time boolean
+---@field forgets_votes boolean the file has `stores_votes = false`
 ---@field is_isolated boolean
 
 ---@type Host

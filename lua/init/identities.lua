@@ -133,7 +133,8 @@ end
 ---@return table<integer, string>[]
 function identities.list_key_sets(setup, found)
   local keys = lists.filter(project.list_keys(found), "is_secret")
-  local sets = identities.list_sets(keys, found.cluster, "key", { "validator", "consensus", "priv", "secret" })
+  local hints = { "validator", "consensus", "priv", "secret", "validator%.key$" }
+  local sets = identities.list_sets(keys, found.cluster, "key", hints)
   if setup.stack and setup.stack.maker == "rlpx" then table.insert(sets, 1, setup.stack.identities) end
   return sets
 end

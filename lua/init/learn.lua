@@ -128,6 +128,10 @@ local function add_outline(model)
     views.find(model)
     attempt(model, "the digest", values.find)
   end
+  if model.project.blocks then
+    model.decided = { has_value = true }
+    return model
+  end
   if model.proposal then attempt(model, "the log", decisions.find, model.runs) end
   local is_stated = model.project.facts.entries.decided
   if not model.decided or is_stated then attempt(model, "the log", decisions.guess, model.runs) end

@@ -68,6 +68,7 @@ local function study(setup)
     trials.operate(setup, model)
   end
   setup.model = model.stock and model or trials.test(setup, model)
+  trials.test_memory(setup, setup.model)
 end
 
 local function offer_standard_form(setup)
@@ -133,6 +134,17 @@ local function report(options, setup, written, is_done)
   return exit
 end
 
+---@param obstacle Obstacle
+local function ask_for_help(options, setup, obstacle)
+  local written = not options.check and output.write(setup, obstacle.model, options.suite, 0)
+  writer.print_summary(written and written.sections or {})
+  for _, label in ipairs { "question", "evidence", "answer" } do
+    writer.print_line(label, obstacle[label])
+  end
+  if written then host.print(("Wrote %s/ with what is known. After your answer, run turncoat init again."):format(options.out)) end
+  return host.verdict(0, 1, 0)
+end
+
 -- --check writes no suite, and so cannot record another world.
 local function choose_world(options)
   if options.world then return options.world end
@@ -171,6 +183,7 @@ return function(options)
   local has_run, is_done, exit = pcall(host.within, LEARNING_SHARE * setup.budget, study, setup)
   if not has_run then
     local contradiction = type(is_done) == "table" and is_done or error(is_done, 0)
+    if contradiction.question then return ask_for_help(options, setup, contradiction) end
     host.print(
       ("%s: `%s` does not fit: %s"):format(contradiction.place, contradiction.key, host.named(contradiction.reason))
     )

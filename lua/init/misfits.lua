@@ -16,8 +16,11 @@ function misfits.add_up(made, name)
   return lists.sum(made, function(run) return run.report[name] end)
 end
 
--- A run ends at the first signature that does not verify with a key that it has.
-local function has_wrong_signature(run) return run.result.error_cause == "signature" end
+-- A run ends at the first signature that does not verify with a key that it has. Where messages name their signer by
+-- its key, a wrong one shows only in the audit of the description.
+local function has_wrong_signature(run)
+  return run.result.error_cause == "signature" or (run.error or ""):find "the signatures of .* are wrong" ~= nil
+end
 
 ---What speaks against the entries `says`, `sign` and `decided`.
 ---@param made Run[]

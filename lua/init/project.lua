@@ -55,6 +55,7 @@ local SOURCES = lists.set {
 ---@field dropped integer? the status of a dropped HTTP call, if the replicas must see an error
 ---@field signings Signing[]? those that an earlier model has found
 ---@field signing_failures table<string, { from: integer, over: string }>? by row: a signature that did not verify
+---@field blocks { rpc: string? }? the replicas serve Ethereum's JSON-RPC; `rpc` is the entry for that, if init found it
 ---@field stack Stack? its runs record the opened connections of this stack
 
 ---@param path string

@@ -74,8 +74,9 @@ function rows.is_gossiped(row)
     and lists.share(calm, "is_relayed") > 0.1
 end
 
-local function is_recovered(row)
+local function is_recovered(model, row)
   local signing = not row.signer and not row.signers and (row.base or row).signing
+  if signing and not rows.write_signing(model, signing, row.root) then return false end -- this part lacks the signature
   return signing and (signing.scheme[3] or ""):find("^recoverable") and signing.scheme[1] == "secp256k1"
 end
 
@@ -111,7 +112,7 @@ local function list_entries(model, row)
   add("named", model.content and not content and row.value and row.kind ~= "request" and '"in_view"')
   add_term("parent", row.parent)
   add_term("signer", row.kind ~= "request" and row.kind ~= "certificate" and row.signer)
-  add("signer", is_recovered(row) and '"of signature"')
+  add("signer", is_recovered(model, row) and '"of signature"')
   add("signers", row.signers and code.quote(row.signers))
   add("sign", write_own_signing(model, row))
   local vote_for = row.kind == "vote"

@@ -2,6 +2,7 @@
 local lists, recording, sections, writer = require "lists", host.use "recording", host.use "sections", host.use "writer"
 local code, facts, sheets, stacks = host.use "code", host.use "facts", host.use "sheets", host.use "stacks"
 local project, wires = host.use "project", host.use "wires"
+local ethereum = require "init.ethereum"
 local runs = {}
 
 local EXIT_NO_ENGINE = 69
@@ -58,6 +59,7 @@ local count = 0
 ---@field pace number? seconds from one proposal to the next
 ---@field timer number? seconds until the replicas react to a silent leader; nil: they do not
 ---@field has_keys boolean? its own file names them
+---@field has_rpc boolean? the same for the addresses of its RPC
 ---@field has_times boolean? the protocol reads the times of decisions
 ---@field stores_data boolean? a replica wrote to its disk
 ---@field catches_up boolean? a replica that had missed decisions reached the others
@@ -95,6 +97,12 @@ local function choose_facts(found, model)
   return lists.set(lists.filter(lists.keys(found.entries), function(key) return key ~= "rules" end))
 end
 
+-- Whether the draft of this model asks the replicas for their decisions. Others must not have an `rpc`.
+local function can_query(found, model)
+  local stated = found.values.decided
+  return model and (model.stock or model.project.blocks or type(stated) == "table" and stated.made ~= "log")
+end
+
 ---Writes the files of a model into a new folder, and returns the cluster file.
 ---@param setup Setup
 ---@param model Model? nil: the run only records
@@ -116,6 +124,7 @@ function runs.draft(setup, model, entries)
     draft_base(setup, folder),
     entries or { not (model and model.stock) and 'protocol = "protocol.lua"' or nil },
     { not entries and setup.has_keys and not is_signed and "key = false" or nil }, -- only `sign` says how it is read
+    { setup.has_rpc and not can_query(found, model) and 'rpc = ""' or nil },
     { schemas and "schemas = " .. code.quote(schemas) or nil },
     {
       setup.latency and (is_recorded or not setup.has_links) and ("links = { latency = %s }"):format(setup.latency)
@@ -126,12 +135,23 @@ function runs.draft(setup, model, entries)
   return host.create(folder, "cluster.lua", (writer.write_cluster(base, model, folder)))
 end
 
+---A cluster file whose protocol reads nothing but the blocks of Ethereum's JSON-RPC.
+---@param setup Setup
+---@param rpc string? that entry, if the cluster has none
+---@return string
+function runs.draft_block_reader(setup, rpc)
+  local folder = facts.name_draft()
+  facts.draft(setup.facts, folder, { ethereum.DECIDED, 'decides = "always"' }, { settings = true, home = true })
+  local base = lists.join { draft_base(setup, folder), { 'protocol = "protocol.lua"', "key = false" }, { rpc } }
+  return host.create(folder, "cluster.lua", (writer.write_cluster(base, nil, folder)))
+end
+
 ---Reads the cluster as it is set up now, without images if no engine works. A mistake in its files ends the command.
 ---@param setup Setup
 ---@param entries? string[] as for `draft`
 ---@return Cluster
 function runs.load(setup, entries)
-  setup.has_keys, setup.latency = nil, nil
+  setup.has_keys, setup.has_rpc, setup.latency = nil, nil, nil
   local cluster, mistake, exit = project.read_cluster(runs.draft(setup, nil, entries))
   if exit == EXIT_NO_ENGINE and not (setup.lacks_engine or setup.is_check or setup.facts.settings.images) then
     setup.lacks_engine = true
@@ -141,6 +161,7 @@ function runs.load(setup, entries)
   end
   if not cluster then host.refuse(facts.relocate(setup.facts, mistake), exit) end
   setup.is_isolated, setup.has_keys, setup.has_links = cluster.is_isolated, cluster[1].key ~= nil, cluster.has_links
+  setup.has_rpc = cluster[1].has_rpc
   setup.latency = math.max(writer.LATENCY, cluster.latency)
   return cluster
 end

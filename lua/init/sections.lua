@@ -5,6 +5,7 @@ local rows, signatures, stacks = host.use "rows", host.use "signatures", host.us
 local facts, patterns, questions = host.use "facts", host.use "patterns", host.use "questions"
 local families, fields = require "init.families", require "init.fields"
 local standard = require "init.standard"
+local ethereum = require "init.ethereum"
 local sections = {}
 
 local ADDRESS_BYTES = 20
@@ -330,6 +331,9 @@ local function describe_decisions(model)
   local decided = model.decided
   if model.project.facts.entries.decided then return describe_stated(model, "decided", "decisions") end
   if not decided then return questions.ask_decisions(model) end
+  if model.project.blocks then
+    return { basis = "tested", label = "decisions", summary = "blocks from JSON-RPC", entries = { ethereum.DECIDED }, evidence = "the replicas answered eth_getBlockByNumber" }
+  end
   if decided.reply then
     return {
       basis = "guess",

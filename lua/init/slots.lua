@@ -4,6 +4,7 @@
 local code, fields, lists, names = host.use "code", host.use "fields", require "lists", host.use "names"
 local choices, facts = host.use "choices", host.use "facts"
 local families = require "init.families"
+local ethereum = require "init.ethereum"
 local slots = {}
 
 local MOST, SLOTS_MIN, REPEATS_MAX = 0.7, 3, 3
@@ -275,6 +276,7 @@ local function find_certificates(model, steps, votes)
       end
     )
     local fits = vote
+      and (step.row.stated or not ethereum.is_block_exchange(step.row.name))
       and (
         step.row.stated
         or is_like_certificate(step, votes[1])

@@ -2,6 +2,7 @@
 local code, facts, frames, identities = host.use "code", host.use "facts", host.use "frames", host.use "identities"
 local learn, lists, project, recording = host.use "learn", require "lists", host.use "project", host.use "recording"
 local misfits, runs, wires, writer = host.use "misfits", host.use "runs", host.use "wires", host.use "writer"
+local ethereum = require "init.ethereum"
 local stock = {}
 
 -- The protocols whose links only the keys in a home open, each with a file that such a home has.
@@ -9,6 +10,7 @@ local WITH_HOMES = {
   ["secret-connection"] = { protocol = "cometbft", file = "/config/node_key%.json$", is_whole_node = true },
   tls = { protocol = "fabric", file = "/tls/server%.key$" },
 }
+local IS_QBFT = { goquorum = true, besu = true }
 local FRAMES_MAX, SETTINGS_MAX = 150, 256 << 10 -- of a side, that a candidate reads; bytes of a file of settings
 
 ---@class Stock
@@ -18,6 +20,8 @@ local FRAMES_MAX, SETTINGS_MAX = 150, 256 << 10 -- of a side, that a candidate r
 ---@field write fun(folder: string): string[] the entries of a cluster file in this folder
 ---@field has_timers boolean? the protocol knows the timers of its system
 ---@field is_whole_node boolean? its replicas have several databases, and turncoat can make them join from a snapshot
+---@field is_in_c boolean? it is written in C, or extends such a protocol
+---@field key_files { key: string?, bls_key: string? } its patterns below a home
 ---@field evidence string?
 ---@field run Run? without faults, in which it fitted
 
@@ -33,12 +37,15 @@ end
 local function make_stock(name, more, schemas)
   local file = find_library_file(name) or name
   local text = host.read(file)
+  local is_fork = text and text:find("%f[%w]extends%s*=%s*[\"']cometbft") ~= nil
   return {
     name = name,
     file = file,
     schemas = schemas,
-    has_timers = not text or text:find("\n%s*defaults%s*=") ~= nil,
-    is_whole_node = is_whole_node(name),
+    key_files = { key = (text or ""):match '%f[%w_]key = "([^"]+)"', bls_key = (text or ""):match 'bls_key = "([^"]+)"' },
+    is_in_c = not text or is_fork,
+    has_timers = not text or is_fork or text:find("\n%s*defaults%s*=") ~= nil,
+    is_whole_node = is_fork or is_whole_node(name),
     write = function(folder)
       local named = name:find("/") and project.relate(folder, name) or name
       return lists.join {
@@ -63,10 +70,15 @@ local function is_recognised(sides)
   return count >= 4
 end
 
+local function list_rpc_entries(name, found)
+  return { IS_QBFT[name] and function() return ethereum.write_rpc(found) end or nil }
+end
+
 local function list_readers(model)
   local names = {}
   for name in host.list(host.library .. "/protocols"):gmatch("([^\0]+)%.lua\0") do
-    names[#names + 1] = name ~= "tcp" and name or nil
+    local is_other_qbft = IS_QBFT[name] and (name == "besu") ~= ethereum.is_besu(model)
+    names[#names + 1] = name ~= "tcp" and not is_other_qbft and name or nil
   end
   table.sort(names)
   local sides = frames.choose_sides(lists.filter(model.runs[1].sides, recording.is_between_replicas))
@@ -76,7 +88,7 @@ local function list_readers(model)
     local schema = lists.find(model.project.schemas, function(path) return path:match("[^/]*$") == wanted end)
     local schemas = schema and project.folder_of(schema)
     local is_open = wires.open(name, function() return file or name, schemas end)
-    return is_open and is_recognised(sides) and make_stock(name, {}, schemas) or nil
+    return is_open and is_recognised(sides) and make_stock(name, list_rpc_entries(name, model.project), schemas) or nil
   end)
 end
 
@@ -130,15 +142,37 @@ end
 
 -- ---- tests ----
 
+-- Raises an Obstacle if the protocol is surely right, but something that only the maintainer can add is missing.
+local function check_obstacles(model, run)
+  local name, unread = model.stock.name, lists.find(run.result.claims or {}, function(claim) return claim.cause == "unread" end)
+  if IS_QBFT[name] and (run.report.decisions or 0) == 0 and not model.lacks_keys then
+    error {
+      question = "Where do your validators serve JSON-RPC over HTTP?",
+      evidence = "They speak QBFT, but " .. (run.error or (run.result.claims or {})[1] and run.result.claims[1].text or "no decision was read"),
+      answer = "Start them with --http (Besu: --rpc-http-enabled), and correct `rpc` in the cluster file if it is wrong",
+      model = model,
+    }
+  end
+  if model.stock.is_whole_node and unread then
+    error {
+      question = "Which messages has your fork of CometBFT added?",
+      evidence = unread.text,
+      answer = 'Describe them in a file with extends = "cometbft", as systems.md in the manual shows, and name that file as `protocol` in the cluster file',
+      model = model,
+    }
+  end
+end
+
 -- Returns the model with this protocol, and why it does not fit.
 local function try_stock(setup, base, candidate)
   local model = learn.begin(base.project)
   model.stock, model.runs = candidate, base.runs
   local run = misfits.watch_with_keys(setup, model)
+  check_obstacles(model, run)
   local misfit = lists.find(misfits.list { run }, function(item) return item.key ~= "sign" or not model.lacks_keys end)
   misfit = misfit or lists.find(runs.list_findings { run }, function(finding) return finding.oracle ~= "crashes" end)
   if misfit then return model, misfit.text, run end
-  if candidate.name:find("/") and run.report.misled > run.report.proposals / 2 then
+  if candidate.name:find("/") and not candidate.is_in_c and run.report.misled > run.report.proposals / 2 then
     return model, "most proposals came from another replica than `leader` names", run
   end
   model.report, model.is_judged, setup.pace = run.report, true, run.report.pace
@@ -175,7 +209,13 @@ function stock.name_stated(found) return make_stock(found.whole, {}, facts.find_
 ---@param setup Setup
 ---@return Model
 function stock.test_stated(setup)
-  local model, why, run = try_stock(setup, setup.model, stock.name_stated(setup.facts))
+  local name = setup.facts.whole
+  local stated = make_stock(name, list_rpc_entries(name, setup.model.project), facts.find_schemas(setup.facts))
+  if stated.is_in_c and stated.is_whole_node then
+    local known = { protocol = name, file = WITH_HOMES["secret-connection"].file }
+    stated = list_with_homes(setup, setup.model, known)[1] or stated
+  end
+  local model, why, run = try_stock(setup, setup.model, stated)
   if not why then return model end
   if run.error then host.refuse(run.error, run.exit) end
   local side = lists.find(runs.read(run, model.n).sides, recording.is_between_replicas)

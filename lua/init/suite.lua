@@ -6,6 +6,7 @@ local suite = {}
 
 local REASONS = {
   disk = "no replica was seen to store data",
+  votes = "with `stores_votes = false`, its restarts would exceed f",
   catch_up = 'replicas need not catch up with `loss = "final"`',
   peer_to_test = "it needs a `sync` in `says`, and messages that can be changed",
   sync_fields = "it needs `sequence` and `value` in a `sync` of `says`, so that a peer can lie",
@@ -121,7 +122,7 @@ local ATTACKS = {
   { "equivocate-half", "roles", "changes", "keys", "second", tests = "traitors" },
   resize { "correct" },
   resize { "equivocate-half", "roles", "changes", "keys", "second" },
-  { "power-loss", "disk", "virtual", "roles", "changes", "keys", "second" },
+  { "power-loss", "disk", "votes", "virtual", "roles", "changes", "keys", "second" },
   LYING_PEER,
   "",
   "-- Conformance tests: the scenarios by which the protocol's paper argues safety and liveness.",
@@ -140,8 +141,8 @@ local LATER_CASES = {
   { "one-field", "fields", "changes", "keys", "double_votes", tests = "changed fields", stands_in = true },
   "",
   "-- Incidents of operation. 'turncoat help operations' explains them.",
-  { "lost-fsync", "disk", "virtual", "roles", "changes", "keys", "second", is_nightly = true },
-  { "blackout", "disk", "decisions", "virtual", tests = "lost power" },
+  { "lost-fsync", "disk", "votes", "virtual", "roles", "changes", "keys", "second", is_nightly = true },
+  { "blackout", "disk", "votes", "decisions", "virtual", tests = "lost power" },
   { "crash-points", "disk", "decisions", "virtual", "time_to_crash" },
   { "damaged-disk", "disk", "catch_up", "decisions", is_nightly = true, entry = DAMAGED_DISK },
   { "late-join", "catch_up", "decisions", "sync_fields", is_nightly = true, entry = write_late_join },
@@ -225,6 +226,7 @@ local function list_abilities(setup, model)
   return {
     virtual = setup.world == "virtual",
     disk = setup.stores_data,
+    votes = not cluster.forgets_votes,
     catch_up = report.must_catch_up ~= false and stated.loss ~= "final",
     time = setup.has_times,
     upgrade = cluster.has_upgrade,
@@ -244,7 +246,7 @@ local function list_abilities(setup, model)
     -- A program whose catch-up is broken may send no `sync` from which init could learn. Its peers stay honest then.
     peer_to_test = can_lie or setup.catches_up == false or model.has_caught_up == false,
     -- A protocol in C has no file, and late-join knows its fields.
-    sync_fields = not kinds.sync or report.has_sync_fields or model.stock and not host.stat(model.stock.file),
+    sync_fields = not kinds.sync or report.has_sync_fields or model.stock and model.stock.is_in_c,
     whole_node = model.stock and model.stock.is_whole_node,
     roles = kinds.propose,
     spare = model.n >= 4,

@@ -2,7 +2,7 @@
 local code, facts, identities, learn = host.use "code", host.use "facts", host.use "identities", host.use "learn"
 local lists, project, runs, stock = require "lists", host.use "project", host.use "runs", host.use "stock"
 local slots, wires = host.use "slots", host.use "wires"
-local standard = require "init.standard"
+local ethereum, standard = require "init.ethereum", require "init.standard"
 local survey = {}
 
 local PIECES_ENOUGH = 3000 -- of traffic, from which a longer run would show nothing new
@@ -189,12 +189,22 @@ local function find_stock(setup, model)
   return not setup.is_check and not is_described and stock.find(setup, model) or nil
 end
 
+-- Returns the model with the decisions of Ethereum's JSON-RPC, if the replicas serve that.
+local function try_blocks(setup, model)
+  if setup.is_check or not ethereum.may_serve(model) then return model end
+  local rpc = ethereum.write_rpc(model.project)
+  local run = runs.make(setup, { { name = "watch", cluster = runs.draft_block_reader(setup, rpc) } })[1]
+  if (run.report.decisions or 0) == 0 then return model end
+  model.project.blocks = { rpc = rpc }
+  return learn.outline(model.project, model.runs)
+end
+
 local function read_links(setup, model)
   local built_in = model.sealed and find_stock(setup, model)
   if built_in then return built_in end
   if model.sealed then model = open_stack(setup, model) end
   if needs_adapter(setup, model) then model = try_adapter(setup, model) end
-  return not model.sealed and find_stock(setup, model) or model
+  return not model.sealed and find_stock(setup, model) or try_blocks(setup, model)
 end
 
 -- The ids of the nodes that do not vote: as seen, or else as the cluster file says.

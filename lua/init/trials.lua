@@ -71,6 +71,19 @@ function trials.operate(setup, model)
   if model.stock then breaches.note_halts(setup, model) end
 end
 
+---Asks whether a restart counts as a fault, unless a validator is seen to remember its vote. Only replicas that store
+---their blocks, and whose rounds begin anew at each height, can do without their votes.
+---@param setup Setup
+---@param model Model
+function trials.test_memory(setup, model)
+  local is_open = setup.stores_data and model.is_judged and not setup.facts.settings.stores_votes
+  local can_tempt = not model.lacks_keys and (model.stock or model.second or setup.facts.values.second)
+  if not (is_open and can_tempt and model.report.has_rounds) or model.stock and model.stock.is_in_c then return end
+  local options = { "--attack", "amnesia", "--arg", "times=1", "--max-wait", "120s" }
+  local run = runs.make(setup, { { name = "amnesia", cluster = runs.draft(setup, model), options = options, is_judged = true } })[1]
+  breaches.ask_about_votes(model, run)
+end
+
 -- An experiment that had to be stopped is not made again.
 local function list_faults(setup)
   local names = setup.is_costly and {} or { "deaf", setup.timer and "prepared" }

@@ -232,6 +232,9 @@ local function write_change(message, field)
   if form == "hex" or tonumber(text) then
     return ('%s = %s:sub(1, -2) .. (%s:sub(-1) == "1" and "2" or "1")'):format(field, field, field)
   end
+  if (#text == 20 or #text == 32) and not utf8.len(text) then -- an address or a hash keeps its length
+    return ("%s = %s:sub(1, -2) .. string.char(%s:byte(-1) ~ 1)"):format(field, field, field)
+  end
   return ("%s = %s .. %s"):format(field, field, text:find("^[{[]") and '" "' or '"x"')
 end
 

@@ -79,6 +79,16 @@ function writer.write_paths(entry, paths, n, folder)
   return ("%s = function(id) return %s end"):format(entry, formula), files[ids[1]] .. (is_shared and "" or ", …")
 end
 
+-- The entry for the second keys, where a built-in protocol knows them to lie beside the first ones.
+local function write_bls_keys(model, paths, folder)
+  local below, found = model.stock and model.stock.key_files or {}, {}
+  if not (below.key and below.bls_key) then return nil end
+  for id, path in pairs(paths) do
+    found[id] = path:sub(-#below.key) == below.key and host.stat(path:sub(1, -#below.key - 1) .. below.bls_key) or nil
+  end
+  return next(found) and (writer.write_paths("bls_key", found, model.n, folder))
+end
+
 local function describe_keys(model, folder)
   local paths, is_secret = model.key_files or {}, true
   for id, key in pairs(model.signing and model.keys or {}) do
@@ -99,7 +109,7 @@ local function describe_keys(model, folder)
     basis = "seen",
     label = "keys",
     summary = summary,
-    entries = { entry },
+    entries = { entry, write_bls_keys(model, paths, folder) },
     evidence = ("these keys verify the signatures of %d replicas%s"):format(
       count,
       is_secret and "" or ". To forge messages, set `key` to the private keys"
@@ -118,6 +128,13 @@ local function describe_identities(model, folder)
     entries = { entry },
     evidence = ("these keys open the %s connections of all replicas"):format(stack.title),
   }
+end
+
+local function describe_rpc(model)
+  local blocks = not model.stock and model.project.blocks
+  return blocks and blocks.rpc
+      and { basis = "tested", label = "rpc", summary = "Ethereum's JSON-RPC", entries = { blocks.rpc }, evidence = "the replicas answered there" }
+    or nil
 end
 
 local function describe_stock(model, folder)
@@ -200,7 +217,7 @@ end
 ---@return Section[]
 function writer.write_cluster(base, model, folder)
   local parts = model
-      and { describe_stock, describe_keys, describe_identities, describe_links, describe_timers, describe_start }
+      and { describe_stock, describe_keys, describe_identities, describe_rpc, describe_links, describe_timers, describe_start }
     or {}
   local sections = lists.map(parts, function(describe) return describe(model, folder) end)
   if model and model.stock then

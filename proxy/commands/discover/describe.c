@@ -215,8 +215,10 @@ void tc_discovered_describe(const struct tc_discovered_cluster *cluster, const c
     if (program->protocol[0]) {
         tc_buf_add(t, "  protocol = ");
         tc_buf_lua(t, program->protocol);
-        tc_buf_add(t, ",\n  id       = ");
-        tc_buf_lua(t, program->id);
+        if (program->id[0]) {
+            tc_buf_add(t, ",\n  id       = ");
+            tc_buf_lua(t, program->id);
+        }
         tc_buf_add(t, ",\n");
     } else {
         tc_buf_add(t, "  protocol = ");

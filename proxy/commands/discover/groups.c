@@ -48,7 +48,9 @@ static bool is_alike(const struct tc_service *one, const struct tc_service *othe
 /* The nodes of one chain may run different releases or paths of a program. */
 static bool has_same_cluster(const struct tc_program *one, const struct tc_program *other)
 {
-    return one->protocol[0] && strcmp(one->protocol, other->protocol) == 0 && strcmp(one->id, other->id) == 0;
+    const bool is_named = one->id[0] || one->home[0];
+    return is_named && one->protocol[0] && strcmp(one->protocol, other->protocol) == 0 &&
+           strcmp(one->id, other->id) == 0;
 }
 
 static void join_connected(struct tc_services *services)

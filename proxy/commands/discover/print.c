@@ -59,8 +59,10 @@ static void print_summary(const struct tc_discovered_cluster *cluster)
     const struct tc_program *program = &cluster->replicas[0].program;
     const struct tc_topology *map = cluster->map;
     const size_t links = count_inner_links(map);
-    if (program->protocol[0])
+    if (program->id[0])
         printf("%s \"%s\": ", program->protocol, program->id);
+    else if (program->protocol[0])
+        printf("%s: ", program->protocol);
     else
         printf("a cluster whose protocol is not recognised: ");
     if (map->has_validator_set && tc_topology_count_role(map, TC_TOPOLOGY_VALIDATOR) != cluster->replica_count)

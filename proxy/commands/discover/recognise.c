@@ -121,6 +121,8 @@ void tc_recognise(const struct tc_inspected *process, const char *at, const char
         const struct tc_homes_class *homes = tc_driver_of(tc_registry_at(i)->protocol)->homes;
         is_known = homes && homes->recognise(process, program);
     }
+    if (!is_known)
+        (void)tc_recognise_qbft(process, arguments, len, program);
     if (at)
         snprintf(program->at, sizeof program->at, "%s", at);
     else

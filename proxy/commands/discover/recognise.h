@@ -8,4 +8,8 @@
 void tc_recognise(const struct tc_inspected *process, const char *at, const char *arguments, size_t len,
                   struct tc_program *program);
 
+/* Its part for GoQuorum and Besu. False: the process is neither, and `program` is unchanged. */
+bool tc_recognise_qbft(const struct tc_inspected *process, const char *arguments, size_t len,
+                       struct tc_program *program);
+
 #endif

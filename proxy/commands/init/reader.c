@@ -35,10 +35,9 @@ static int open_file(struct tc_init_host *host, const char *path, const char *sc
     if (tc_protocol_file_open(host->request->lua_dir, path, schemas, &file, err) != 0)
         return err->code;
     reader->files[reader->file_count++] = file;
-    file->protocol = tc_described_new(&file->description);
-    if (!file->protocol)
+    const struct tc_protocol *protocol = tc_protocol_file_make(file);
+    if (!protocol)
         return tc_error_set(err, TC_EMEMORY, "no memory for a protocol");
-    const struct tc_protocol *protocol = &file->protocol->base;
     if (protocol->settings && tc_protocol_apply_settings(protocol, &reader->cluster, err) != 0)
         return err->code;
     snprintf(log, sizeof log, "%s/adapter-%zu.log", host->directory, reader->file_count);

@@ -49,6 +49,7 @@ static void push_replica(lua_State *L, const struct tc_cluster_node *node)
     tc_init_set_text(L, "name", node->name);
     tc_init_set_text(L, "address", node->address);
     tc_init_set_text(L, "log", node->log);
+    tc_lua_set_boolean(L, "has_rpc", node->rpc[0] != '\0');
     tc_init_set_text(L, "home", node->home);
     tc_init_set_text(L, "organisation", node->organisation);
     tc_init_set_text(L, "key", node->key);
@@ -108,6 +109,7 @@ static int read_cluster(lua_State *L)
     tc_lua_set_boolean(L, "has_links", spec->links.given);
     lua_pushnumber(L, spec->links.has_latency ? (double)tc_link_latency_most_ns(&spec->links.conditions) / 1e9 : 0);
     lua_setfield(L, -2, "latency");
+    tc_lua_set_boolean(L, "forgets_votes", spec->cluster.forgets_votes);
     tc_lua_set_boolean(L, "has_timer", spec->view_timeout_given);
     tc_lua_set_boolean(L, "is_isolated", spec->network == TC_NETWORK_LAB && !spec->data_dir[0]);
     for (uint32_t i = 0; i < spec->cluster.n; i++) {

@@ -1,0 +1,7 @@
+-- GoQuorum with QBFT. reference/manual/systems.md shows how to use this file.
+local describe = require "protocols.lib.qbft"
+
+return protocol "goquorum"(describe {
+  summary = "GoQuorum: QBFT over RLPx",
+  rules = ibft { catch_up = { "eth/4", "eth/7" } },
+})
