@@ -232,8 +232,8 @@ static void expect_request(const struct tc_bytes *request)
 static void test_compressed(void **state)
 {
     struct tc_bytes request = {0};
-    for (enum tc_coding coding = TC_CODING_GZIP; coding <= TC_CODING_DEFLATE; coding++) {
-        const char *name = coding == TC_CODING_GZIP ? "GZip" : "deflate";
+    for (enum tc_coding coding = TC_CODING_GZIP; coding <= TC_CODING_ZSTD; coding++) {
+        const char *name = coding == TC_CODING_GZIP ? "GZip" : coding == TC_CODING_ZSTD ? "zstd" : "deflate";
         begin(1);
         l.rules[0] = (struct rule){"vote", TC_CALL_REQUEST, CHANGE, "other", 1};
         make_packed(coding, name, text("vote"), &request);

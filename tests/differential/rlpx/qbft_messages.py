@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""qbft_messages.py besu|goquorum: tests qbft.lua on messages in that program's layout, which go-ethereum hashes, signs and sends.
+"""qbft_messages.py besu|goquorum: tests that protocol file on messages in that program's layout, which go-ethereum hashes, signs and sends.
 Signatures are deterministic, so what turncoat forges for replica 0 must equal what replica 0 itself would send."""
 import sys
 from collections.abc import Sequence
@@ -84,8 +84,7 @@ def main(program: str) -> None:
         for peer in network.peers:
             key = Path(f"key{peer.number}")
             key.write_text("0x" + key.read_text())
-    Path("qbft.lua").write_text((HERE / "qbft.lua").read_text().replace('local program = "besu"', f'local program = "{program}"'))
-    with run_proxy(Path("qbft.lua"), "qbft-attack.lua"):
+    with run_proxy(HERE.parents[2] / f"lua/protocols/{program}.lua", "qbft-attack.lua"):
         sender.connect(receiver, 3)
         for genuine, forged in zip(network.make_messages(VANITY, 0), network.make_messages(OTHER_VANITY, 5)):
             sender.send(receiver, *genuine)
