@@ -74,10 +74,13 @@ function rows.is_gossiped(row)
     and lists.share(calm, "is_relayed") > 0.1
 end
 
+-- Whether the signature must tell the signer. Among replicas that relay, the link does not.
 local function is_recovered(model, row)
   local signing = not row.signer and not row.signers and (row.base or row).signing
   if signing and not rows.write_signing(model, signing, row.root) then return false end -- this part lacks the signature
-  return signing and (signing.scheme[3] or ""):find("^recoverable") and signing.scheme[1] == "secp256k1"
+  if not signing or signing.scheme.made == "hmac" then return false end
+  return (signing.scheme[3] or ""):find("^recoverable") and signing.scheme[1] == "secp256k1"
+    or row.kind ~= "request" and lists.find(model.rows, rows.is_gossiped) ~= nil
 end
 
 -- Until the tests of confirmation.lua have been made, no role is confirmed.

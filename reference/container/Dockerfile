@@ -12,7 +12,8 @@ RUN bash tests/lib/install build clang && \
     mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Codename: trixie' | head -n 1) && \
     echo "deb $mirror trixie-backports main" >/etc/apt/sources.list.d/backports.list && \
     apt-get update && \
-    apt-get install -y --no-install-recommends -t trixie-backports cmake
+    apt-get install -y --no-install-recommends -t trixie-backports cmake && \
+    apt-get install -y --no-install-recommends ca-certificates cargo libstd-rust-dev
 ARG TARGETARCH
 RUN if [ "$TARGETARCH" != "$(dpkg --print-architecture)" ]; then \
       dpkg --add-architecture "$TARGETARCH" && \
