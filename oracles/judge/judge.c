@@ -329,6 +329,7 @@ void tc_judge_observe(struct tc_judge *judge, const struct tc_observation *obser
     if (judge->groups)
         tc_judge_observe_groups(judge, observation);
     if (observation->kind == TC_OBS_MESSAGE) {
+        tc_resets_observe(&judge->resets, observation);
         feed_message(judge, observation);
         tc_halt_observe(&judge->halt, &judge->env, observation);
         return;

@@ -4,22 +4,49 @@
 #include <string.h>
 
 #include "oracles/facts/oracles.h"
+#include "proxy/base/order.h"
 #include "proxy/base/words.h"
 
 /* The causes that say only that the cluster or a replica has halted. */
 static const char halts[] = "late-decision,not-deciding,not-voting";
 
-void tc_resets_observe(struct tc_resets *resets, const struct tc_observation *link)
+static void set_pair(struct tc_nodeset sets[static TC_REPLICAS_MAX], uint16_t a, uint16_t b, bool is_set)
 {
-    assert(link->kind == TC_OBS_LINK_UP || link->kind == TC_OBS_LINK_DOWN);
-    if (link->node >= TC_REPLICAS_MAX || link->peer >= TC_REPLICAS_MAX)
+    (is_set ? tc_nodeset_add : tc_nodeset_remove)(&sets[a], b);
+    (is_set ? tc_nodeset_add : tc_nodeset_remove)(&sets[b], a);
+}
+
+static void note_message(struct tc_resets *resets, const struct tc_message *m)
+{
+    if (m->from >= TC_REPLICAS_MAX || m->to >= TC_REPLICAS_MAX || m->statement_count == 0 ||
+        m->statements[0].kind == TC_KIND_OTHER)
         return;
-    if (link->kind == TC_OBS_LINK_UP) {
-        tc_nodeset_remove(&resets->lost[link->node], link->peer);
-        tc_nodeset_remove(&resets->lost[link->peer], link->node);
-    } else if (link->is_cut) {
-        tc_nodeset_add(&resets->lost[link->node], link->peer);
-        tc_nodeset_add(&resets->lost[link->peer], link->node);
+    resets->knows_messages = true;
+    set_pair(resets->unused, m->from, m->to, false);
+}
+
+void tc_resets_observe(struct tc_resets *resets, const struct tc_observation *observation)
+{
+    if (observation->kind == TC_OBS_MESSAGE) {
+        if (observation->message.delivered)
+            note_message(resets, observation->message.message);
+        return;
+    }
+    assert(observation->kind == TC_OBS_LINK_UP || observation->kind == TC_OBS_LINK_DOWN);
+    const uint16_t low = tc_min(observation->node, observation->peer),
+                   high = tc_max(observation->node, observation->peer);
+    if (high >= TC_REPLICAS_MAX)
+        return;
+    uint8_t *open = &resets->open[low][high];
+    if (observation->kind == TC_OBS_LINK_UP) {
+        *open += *open < UINT8_MAX;
+        set_pair(resets->lost, low, high, false);
+    } else if (observation->is_cut) {
+        *open = 0;
+        set_pair(resets->lost, low, high, true);
+        set_pair(resets->unused, low, high, resets->knows_messages);
+    } else if (*open > 0 && --*open == 0 && tc_nodeset_has(&resets->unused[low], high)) {
+        set_pair(resets->lost, low, high, true);
     }
 }
 

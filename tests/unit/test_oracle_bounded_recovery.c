@@ -32,23 +32,35 @@ static void no_decision_in_time_is_a_breach(void **state)
     bench_close(&b);
 }
 
-/* The links between replicas 0, 1 and replicas 2, 3 go down, and some come back. */
+/* The links between replicas 0, 1 and replicas 2, 3 go down, and some come back. These may close again, unused or not.
+ */
 static void a_halt_names_connections_that_a_cut_has_reset(void **state)
 {
     static const struct {
         bool is_cut;
         uint16_t back;
         const char *cause;
-    } cases[] = {{true, 0, "not-reconnected"}, {true, 3, "late-decision"}, {false, 0, "late-decision"}};
+        bool closes, is_used;
+    } cases[] = {{true, 0, "not-reconnected", false, false},
+                 {true, 3, "late-decision", false, false},
+                 {false, 0, "late-decision", false, false},
+                 {true, 3, "not-reconnected", true, false},
+                 {true, 3, "late-decision", true, true}};
+    const struct toy vote = {.type = TOY_PREPARE, .sequence = 1, .value = 'a'};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct bench b;
         bench_open(&b, 4, 1, NAME);
+        bench_message(&b, 0, 1, &vote, 1);
         for (uint16_t link = 0; link < 4; link++) {
             const uint16_t from = link / 2, to = 2 + link % 2;
             bench_observe(&b, (struct tc_observation){
                                   .kind = TC_OBS_LINK_DOWN, .node = from, .peer = to, .is_cut = cases[i].is_cut});
             if (link < cases[i].back)
                 bench_link_up(&b, to, from);
+            if (cases[i].is_used)
+                bench_message(&b, from, to, &vote, 1);
+            if (cases[i].closes)
+                bench_observe(&b, (struct tc_observation){.kind = TC_OBS_LINK_DOWN, .node = from, .peer = to});
         }
         bench_request(&b, 128, 1, true);
         bench_wait(&b, 2 * (uint64_t)BOUND);
