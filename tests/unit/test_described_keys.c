@@ -104,6 +104,24 @@ static void test_signatures(void **state)
     }
 }
 
+/* A receiver that reads only the signature's own bytes has a genuine vote. */
+static void test_bytes_behind_a_signature_are_ignored(void **state)
+{
+    static const char *const names[] = {"signed-ed25519", "signed-secp256k1", "signed-keccak"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const struct tc_protocol *p = tc_protocol_find(names[i]);
+        const struct tc_message m = make_message(p, "vote", 1);
+        struct tc_message out;
+        char text[400];
+        assert_int_equal(p->sign(p, &env, &m, 1, &arena, &out), 0);
+        const int end = (int)(out.frame.len - strlen("\"}\n"));
+        snprintf(text, sizeof text, "%.*s00\"}\n", end, out.frame.data);
+        assert_int_equal(p->verify(p, &env, decode_from(p, slice_of(text), 1).statements), 0);
+        snprintf(text, sizeof text, "%.*s\"}\n", end - 2, out.frame.data);
+        assert_int_equal(p->verify(p, &env, decode_from(p, slice_of(text), 1).statements), TC_ESIGNATURE);
+    }
+}
+
 static void test_a_new_signature_keeps_its_prefix(void **state)
 {
     const struct tc_protocol *p = tc_protocol_find("signed-ed25519");
@@ -268,6 +286,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_signatures),
         cmocka_unit_test(test_a_key_of_another_kind_is_refused),
+        cmocka_unit_test(test_bytes_behind_a_signature_are_ignored),
         cmocka_unit_test(test_a_new_signature_keeps_its_prefix),
         cmocka_unit_test(test_a_signature_that_is_not_hexadecimal_is_wrong),
         cmocka_unit_test(test_missing_key),

@@ -1,5 +1,6 @@
 #include "signers.h"
 #include "edit.h"
+#include "proxy/base/order.h"
 #include "proxy/base/random.h"
 
 #include <stdlib.h>
@@ -143,15 +144,28 @@ int tc_signers_sign(struct tc_described *p, const struct tc_protocol_env *env, u
     return rc;
 }
 
+/* Bytes behind a signature of a fixed size do not make it less its signer's, and some receivers ignore them. */
+static struct tc_slice trim_signature(const struct tc_signature_form *form, struct tc_slice signature)
+{
+    size_t size = signature.len;
+    if (form->scheme == TC_SIGNATURE_ED25519)
+        size = TC_SIGNATURE_SIZE;
+    else if (form->scheme == TC_SIGNATURE_BLS)
+        size = tc_bls_signature_size(form->placement);
+    else if (form->is_raw || form->recovery != TC_RECOVERY_NONE)
+        size = (form->scheme == TC_SIGNATURE_P384 ? 96u : 64u) + (form->recovery != TC_RECOVERY_NONE);
+    return (struct tc_slice){signature.data, tc_min(signature.len, size)};
+}
+
 static int verify_anew(struct tc_described *p, const struct tc_protocol_env *env, const struct tc_signed *what,
                        struct tc_arena *arena, uint16_t *node)
 {
     const struct tc_signature_form *form = &what->signing->form;
+    const struct tc_slice trimmed = trim_signature(form, what->signature);
     int rc = TC_ESIGNATURE;
     if (!what->signing->by_adapter)
-        return *node == TC_NODE_NONE
-                   ? tc_recover_exact(env->keys, env->cluster->n, form, what->bytes, what->signature, node)
-                   : tc_verify_exact(env->keys, *node, form, what->bytes, what->signature);
+        return *node == TC_NODE_NONE ? tc_recover_exact(env->keys, env->cluster->n, form, what->bytes, trimmed, node)
+                                     : tc_verify_exact(env->keys, *node, form, what->bytes, trimmed);
     if (*node != TC_NODE_NONE)
         return tc_adapter_verify(p, *node, what->type, what->bytes, what->signature, arena);
     for (uint16_t tried = 0; rc == TC_ESIGNATURE && tried < env->cluster->n; tried++) {
