@@ -1,6 +1,7 @@
 local false_copies = require "experiment.false_copies"
 
 local BOAST = 1000 -- decisions that a boasting traitor adds to what it has
+local LEAD = 10 -- decisions
 local NO_SNAPSHOT = "no peer offered replica %d a snapshot. Let the application make one every few blocks: on a Cosmos SDK chain, "
   .. "set snapshot-interval = 5 in app.toml. Or raise --arg away"
 local NO_SYNC = "traitor %d sent replica %d no message of the kind sync that fits --arg traitor=%s. Choose one of its peers "
@@ -135,7 +136,9 @@ return attack "late-join" {
     for _, id in ipairs(traitor and others or {}) do c:sever(joiner, id) end
     c:join(joiner, a.snapshot and "snapshot" or "blocks")
     update_premise(c, a)
-    wait(c, c.start_time + 2 * c.recovery_bound, function() return s.is_shown end)
+    -- Once the joiner is well past its first peer's present height, it fetches nothing that could be false.
+    local past = (c:decided(traitor or others[1]) or 0) + LEAD
+    wait(c, c.start_time + 2 * c.recovery_bound, function() return s.is_shown or (c:decided(joiner) or 0) >= past end)
     if traitor then
       wait(c, a.alone)
       c:heal()

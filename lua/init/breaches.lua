@@ -149,7 +149,7 @@ end
 ---@param run Run of the attack amnesia
 function breaches.ask_about_votes(model, run)
   local finding = lists.find(runs.list_findings { run }, function(finding) return finding.oracle ~= "crashes" end)
-  if not finding and (run.exit == 0 or not model.stock) then return end
+  if not finding and run.exit == 0 then return end
   conflicts.add(model, {
     summary = finding and "a restarted replica contradicted its earlier messages" or "a restarted replica was not seen to remember its vote",
     evidence = finding and describe_finding(finding) or "The run `amnesia` was inconclusive",

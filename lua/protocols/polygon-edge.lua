@@ -76,9 +76,9 @@ local proposer_seal = signature {
 }
 
 -- The genesis chooses the scheme of the seals, and a seal's length tells it.
-local function describe_seal(name, is_bls)
+local function describe_seal(is_bls)
   return {
-    name = name,
+    name = "seal",
     over = function(m)
       local digest = keccak(m.commit.hash .. "\2")
       return is_bls and keccak(digest) or digest -- ECDSA hashes it again by itself
@@ -89,8 +89,8 @@ local function describe_seal(name, is_bls)
 end
 
 local commit_seals = {
-  signature(describe_seal("seal", false)),
-  bls("G2", "BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_", describe_seal("bls_seal", true)),
+  signature(describe_seal(false)),
+  bls("G2", "BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_", describe_seal(true)),
 }
 
 -- Reads the plain log, and that of --json.

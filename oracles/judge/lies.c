@@ -94,8 +94,8 @@ static const char *find_stale_inner(const struct tc_protocol *protocol, const st
     struct tc_slice signature;
     tc_arena_init(&arena, TC_MESSAGE_ARENA_MAX);
     struct tc_edit e = {.protocol = protocol, .arena = &arena, .m = *m};
-    for (uint32_t i = 0; !name && i < row->inner_count; i++)
-        if (protocol->editor->get_inner(&e, i, &signature) == TC_EUNSUPPORTED)
+    for (uint32_t i = 0, found; !name && i < row->inner_count; i++)
+        if (tc_edit_find_inner(&e, row->inner_names[i], &found, &signature) == TC_EUNSUPPORTED)
             name = row->inner_names[i];
     tc_arena_free(&arena);
     return name;

@@ -37,6 +37,21 @@ int tc_edit_refuse(struct tc_edit *e, const char *why)
     return TC_EUNSUPPORTED;
 }
 
+int tc_edit_find_inner(struct tc_edit *e, const char *name, uint32_t *index, struct tc_slice *signature)
+{
+    const struct tc_message_row *row = &e->protocol->rows[e->m.statements->type];
+    const char *why = "the message has no inner signature of that name";
+    for (*index = 0; *index < row->inner_count; ++*index) {
+        if (strcmp(row->inner_names[*index], name) != 0)
+            continue;
+        const int rc = e->protocol->editor->get_inner(e, *index, signature);
+        if (rc != TC_EUNSUPPORTED)
+            return rc;
+        why = e->why;
+    }
+    return tc_edit_refuse(e, why);
+}
+
 struct tc_slice tc_edit_spoiled(struct tc_edit *e, struct tc_slice signature)
 {
     uint8_t *bytes = signature.len > 0 ? tc_arena_alloc(e->arena, signature.len) : NULL;

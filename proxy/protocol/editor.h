@@ -130,6 +130,10 @@ int tc_edit_refuse(struct tc_edit *e, const char *why);
  * encodings. Data NULL: the signature is empty, or the arena full. */
 struct tc_slice tc_edit_spoiled(struct tc_edit *e, struct tc_slice signature);
 
+/* Reads the message's inner signature of this name, and sets its index. Of several with the name, it is the first that
+ * the message has. */
+int tc_edit_find_inner(struct tc_edit *e, const char *name, uint32_t *index, struct tc_slice *signature);
+
 /* A secret that no member has; the same in every run. */
 #define TC_STRANGER_SEED_SIZE 48
 extern const uint8_t tc_edit_stranger_seed[TC_STRANGER_SEED_SIZE];

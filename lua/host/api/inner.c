@@ -2,6 +2,8 @@
 #include "alter.h"
 
 #include "injectors/ledger.h"
+#include "proxy/base/words.h"
+
 #include <string.h>
 
 #define SIGNING_STEPS 5000
@@ -9,9 +11,11 @@
 void tc_lua_push_inner_names(lua_State *L, const struct tc_message_row *row)
 {
     lua_createtable(L, row->inner_count, 0);
-    for (int i = 0; i < row->inner_count; i++) {
+    for (uint32_t i = 0; i < row->inner_count; i++) {
+        if (TC_FIND_WORD(row->inner_names, i, row->inner_names[i]) >= 0)
+            continue;
         lua_pushstring(L, row->inner_names[i]);
-        lua_rawseti(L, -2, i + 1);
+        lua_rawseti(L, -2, luaL_len(L, -2) + 1);
     }
 }
 
@@ -48,11 +52,7 @@ static int open_inner(lua_State *L, int place_arg, struct target *t)
     luaL_argcheck(L, place >= 1 && place <= t->whole.m.statement_count, place_arg, "expected an index in m.statements");
     t->statement = (uint32_t)place - 1;
     t->part = tc_lua_select_statement(&t->whole, &t->whole.m, t->statement);
-    const struct tc_message_row *row = &t->part.protocol->rows[t->part.m.statements->type];
-    for (; t->index < row->inner_count; t->index++)
-        if (strcmp(row->inner_names[t->index], name) == 0)
-            return t->part.protocol->editor->get_inner(&t->part, t->index, &t->signature);
-    return tc_edit_refuse(&t->part, "the message has no inner signature of that name");
+    return tc_edit_find_inner(&t->part, name, &t->index, &t->signature);
 }
 
 /* m:signature(name [, place]) */

@@ -135,11 +135,13 @@ static void read_inner_list(struct tc_reader *r, struct tc_protocol_file *file, 
     for (size_t i = 0; inner && !r->code && i < count; i++, lua_settop(r->L, list)) {
         char name[TC_NAME_MAX];
         if (lua_rawgeti(r->L, list, (lua_Integer)i + 1) != LUA_TTABLE ||
-            !tc_read_string(r, list + 1, "inner", "name", name, sizeof name) ||
-            tc_protocol_find_inner(row, name) >= 0) {
+            !tc_read_string(r, list + 1, "inner", "name", name, sizeof name)) {
             fail_at(r, file, "inner", expected);
             return;
         }
+        const int namesake = tc_protocol_find_inner(row, name);
+        if (namesake >= 0 && !inner[namesake].read)
+            fail_at(r, file, "inner", expected);
         row->inner_names[row->inner_count++] = tc_protocol_text(r, file, name);
         snprintf(file->where + len, sizeof file->where - len, "inner.%s.", name);
         read_inner(r, file, tc_protocol_row_type(&file->description, says), &inner[i]);

@@ -3,6 +3,7 @@
 
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/base/words.h"
 #include "proxy/nodes/diagnose/unread.h"
 #include "proxy/protocol/fields.h"
 #include "proxy/wire/schema/layout.h"
@@ -272,6 +273,24 @@ static void print_item(const struct tc_described *p, uint32_t row, enum tc_item 
     }
 }
 
+/* Entries with the same name share a line. */
+static void print_inner(const struct tc_message_row *row, const struct tc_audit *audit)
+{
+    for (uint32_t i = 0; i < row->inner_count; i++) {
+        uint64_t right = 0, wrong = 0;
+        if (TC_FIND_WORD(row->inner_names, i, row->inner_names[i]) >= 0)
+            continue;
+        for (uint32_t k = i; k < row->inner_count; k++) {
+            if (strcmp(row->inner_names[k], row->inner_names[i]) != 0)
+                continue;
+            right += audit->inner_verified[k];
+            wrong += audit->inner_refused[k];
+        }
+        printf("    inner signature %s: %" PRIu64 " right, %" PRIu64 " wrong%s\n", row->inner_names[i], right, wrong,
+               right + wrong == 0 ? " (none could be checked)" : "");
+    }
+}
+
 static void print_counts(const struct tc_described *p, uint32_t row)
 {
     const struct tc_message_row *is = &p->description->rows[row];
@@ -296,10 +315,8 @@ static void print_counts(const struct tc_described *p, uint32_t row)
         snprintf(signatures, sizeof signatures, "%s", audit->unknown > 0 ? "no key (see --cluster)" : "not signed");
     printf("%-28s %-14s %9" PRIu64 "  %-12s %s\n", row > 0 ? is->name : "(no entry)", kind, audit->messages, encoded,
            signatures);
-    for (uint32_t i = 0; audit->messages > 0 && i < is->inner_count; i++)
-        printf("    inner signature %s: %" PRIu64 " right, %" PRIu64 " wrong%s\n", is->inner_names[i],
-               audit->inner_verified[i], audit->inner_refused[i],
-               audit->inner_verified[i] + audit->inner_refused[i] == 0 ? " (none could be checked)" : "");
+    if (audit->messages > 0)
+        print_inner(is, audit);
     if (row > 0 && audit->resolved + audit->unresolved > 0)
         printf("    names of values: %" PRIu64 " of a proposal, %" PRIu64 " unknown\n", audit->resolved,
                audit->unresolved);
