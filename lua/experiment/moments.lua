@@ -108,7 +108,13 @@ local moments = {
   },
   { name = "early", text = "for the next view, sequence number and epoch", deliver = send_ahead, distance = 1 },
   { name = "late", text = "for the previous view, sequence number and epoch", deliver = send_ahead, distance = -1 },
-  { name = "restart", text = "after its receiver has restarted", deliver = send_after_restart, restarts = true, needs_stored_votes = true },
+  {
+    name = "restart",
+    text = "after its receiver has restarted",
+    deliver = send_after_restart,
+    restarts = true,
+    needs_stored_votes = true,
+  },
   { name = "restart-next", text = "just before its receiver restarts", deliver = send_before_restart, restarts = true },
   {
     name = "split",

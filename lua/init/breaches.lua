@@ -151,11 +151,12 @@ function breaches.ask_about_votes(model, run)
   local finding = lists.find(runs.list_findings { run }, function(finding) return finding.oracle ~= "crashes" end)
   if not finding and run.exit == 0 then return end
   conflicts.add(model, {
-    summary = finding and "a restarted replica contradicted its earlier messages" or "a restarted replica was not seen to remember its vote",
+    summary = finding and "a restarted replica contradicted its earlier messages"
+      or "a restarted replica was not seen to remember its vote",
     evidence = finding and describe_finding(finding) or "The run `amnesia` was inconclusive",
     question = "Do your replicas store their votes, or does a restart count as one of the f faults?",
-    answer = "If they must remember their votes, write stores_votes = true into the cluster file, and the gate tests it. "
-      .. "If they store only their blocks by design, write stores_votes = false",
+    answer = "If they must remember their votes, write stores_votes = true into the cluster file, and the gate "
+      .. "tests it. If they store only their blocks by design, write stores_votes = false",
   })
 end
 

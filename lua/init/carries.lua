@@ -291,7 +291,8 @@ function carries.find(model)
   for _, kind in ipairs { "propose", "certificate", "new_view", "sync", "view_change" } do
     for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == kind end)) do
       local has_no_votes = kind == "sync" and ethereum.is_block_exchange(row.name)
-      row.carries = has_no_votes and {} or search(model, sample_shapes(lists.join { row.own, row.embedded or {} }), row, 1, "m")
+      row.carries = has_no_votes and {}
+        or search(model, sample_shapes(lists.join { row.own, row.embedded or {} }), row, 1, "m")
       if kind == "sync" then place_transfer(model, row) end
       local is_quorum = kind == "certificate" or (kind == "new_view" and model.has_block_views)
       if is_quorum and #row.carries == 0 then row.signers = find_signers(model, row.own[#row.own], "m") end

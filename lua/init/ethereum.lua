@@ -72,14 +72,17 @@ end
 ---Whether a message of this name belongs to the exchange of blocks, whose headers hold seals but no votes.
 ---@param name string
 ---@return boolean
-function ethereum.is_block_exchange(name) return name:find "^snap/" ~= nil or (tonumber(name:match "^eth/(%d+)") or 17) <= 16 end
+function ethereum.is_block_exchange(name)
+  return name:find "^snap/" ~= nil or (tonumber(name:match "^eth/(%d+)") or 17) <= 16
+end
 
 ---Whether the replicas are Besu's. Its messages differ from GoQuorum's only after a round change.
 ---@param model Model with its run without faults
 ---@return boolean
 function ethereum.is_besu(model)
   local replica = model.project.cluster[1]
-  local texts = lists.join { replica.command, replica.environment, lists.map(lists.first(model.runs[1].lines, 50), "text") }
+  local texts =
+    lists.join { replica.command, replica.environment, lists.map(lists.first(model.runs[1].lines, 50), "text") }
   return table.concat(texts, " "):lower():find "%f[%a]besu%f[%A]" ~= nil
 end
 

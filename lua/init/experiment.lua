@@ -103,7 +103,11 @@ local function await_slots(c, slots)
 end
 
 local function await_successor(c, leader, seconds)
-  return c:await { kind = "propose", timeout = seconds, where = function(m) return is_proposal(m) and m.from ~= leader end }
+  return c:await {
+    kind = "propose",
+    timeout = seconds,
+    where = function(m) return is_proposal(m) and m.from ~= leader end,
+  }
 end
 
 -- The voter that comes so many places after the leader; by default the last one.

@@ -141,7 +141,9 @@ local function ask_for_help(options, setup, obstacle)
   for _, label in ipairs { "question", "evidence", "answer" } do
     writer.print_line(label, obstacle[label])
   end
-  if written then host.print(("Wrote %s/ with what is known. After your answer, run turncoat init again."):format(options.out)) end
+  if written then
+    host.print(("Wrote %s/ with what is known. After your answer, run turncoat init again."):format(options.out))
+  end
   return host.verdict(0, 1, 0)
 end
 

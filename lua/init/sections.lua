@@ -332,7 +332,13 @@ local function describe_decisions(model)
   if model.project.facts.entries.decided then return describe_stated(model, "decided", "decisions") end
   if not decided then return questions.ask_decisions(model) end
   if model.project.blocks then
-    return { basis = "tested", label = "decisions", summary = "blocks from JSON-RPC", entries = { ethereum.DECIDED }, evidence = "the replicas answered eth_getBlockByNumber" }
+    return {
+      basis = "tested",
+      label = "decisions",
+      summary = "blocks from JSON-RPC",
+      entries = { ethereum.DECIDED },
+      evidence = "the replicas answered eth_getBlockByNumber",
+    }
   end
   if decided.reply then
     return {

@@ -42,7 +42,10 @@ local function make_stock(name, more, schemas)
     name = name,
     file = file,
     schemas = schemas,
-    key_files = { key = (text or ""):match '%f[%w_]key = "([^"]+)"', bls_key = (text or ""):match 'bls_key = "([^"]+)"' },
+    key_files = {
+      key = (text or ""):match '%f[%w_]key = "([^"]+)"',
+      bls_key = (text or ""):match 'bls_key = "([^"]+)"',
+    },
     is_in_c = not text or is_fork,
     has_timers = not text or is_fork or text:find("\n%s*defaults%s*=") ~= nil,
     is_whole_node = is_fork or is_whole_node(name),
@@ -144,12 +147,14 @@ end
 
 -- Raises an Obstacle if the protocol is surely right, but something that only the maintainer can add is missing.
 local function check_obstacles(model, run)
-  local name, unread = model.stock.name, lists.find(run.result.claims or {}, function(claim) return claim.cause == "unread" end)
+  local name, unread =
+    model.stock.name, lists.find(run.result.claims or {}, function(claim) return claim.cause == "unread" end)
   if IS_QBFT[name] and (run.report.decisions or 0) == 0 and not model.lacks_keys then
     error {
       question = "Where do your validators serve JSON-RPC over HTTP?",
-      evidence = "They speak QBFT, but " .. (run.error or (run.result.claims or {})[1] and run.result.claims[1].text or "no decision was read"),
-      answer = "Start them with --http (Besu: --rpc-http-enabled), and correct `rpc` in the cluster file if it is wrong",
+      evidence = "They speak QBFT, but "
+        .. (run.error or (run.result.claims or {})[1] and run.result.claims[1].text or "no decision was read"),
+      answer = "Start them with --http (Besu: --rpc-http-enabled), and check `rpc` in the cluster file",
       model = model,
     }
   end
@@ -157,7 +162,8 @@ local function check_obstacles(model, run)
     error {
       question = "Which messages has your fork of CometBFT added?",
       evidence = unread.text,
-      answer = 'Describe them in a file with extends = "cometbft", as systems.md in the manual shows, and name that file as `protocol` in the cluster file',
+      answer = 'Describe them in a file with extends = "cometbft", as systems.md in the manual shows, and name that '
+        .. "file as `protocol` in the cluster file",
       model = model,
     }
   end

@@ -80,7 +80,10 @@ function trials.test_memory(setup, model)
   local can_tempt = not model.lacks_keys and (model.stock or model.second or setup.facts.values.second)
   if not (is_open and can_tempt and model.report.has_rounds) or model.stock and model.stock.is_in_c then return end
   local options = { "--attack", "amnesia", "--arg", "times=1", "--max-wait", "120s" }
-  local run = runs.make(setup, { { name = "amnesia", cluster = runs.draft(setup, model), options = options, is_judged = true } })[1]
+  local run = runs.make(
+    setup,
+    { { name = "amnesia", cluster = runs.draft(setup, model), options = options, is_judged = true } }
+  )[1]
   breaches.ask_about_votes(model, run)
 end
 

@@ -132,8 +132,15 @@ end
 
 local function describe_rpc(model)
   local blocks = not model.stock and model.project.blocks
-  return blocks and blocks.rpc
-      and { basis = "tested", label = "rpc", summary = "Ethereum's JSON-RPC", entries = { blocks.rpc }, evidence = "the replicas answered there" }
+  return blocks
+      and blocks.rpc
+      and {
+        basis = "tested",
+        label = "rpc",
+        summary = "Ethereum's JSON-RPC",
+        entries = { blocks.rpc },
+        evidence = "the replicas answered there",
+      }
     or nil
 end
 
@@ -217,7 +224,15 @@ end
 ---@return Section[]
 function writer.write_cluster(base, model, folder)
   local parts = model
-      and { describe_stock, describe_keys, describe_identities, describe_rpc, describe_links, describe_timers, describe_start }
+      and {
+        describe_stock,
+        describe_keys,
+        describe_identities,
+        describe_rpc,
+        describe_links,
+        describe_timers,
+        describe_start,
+      }
     or {}
   local sections = lists.map(parts, function(describe) return describe(model, folder) end)
   if model and model.stock then

@@ -31,7 +31,7 @@ KEYS = {
     "cluster": {"CLUSTER": "The cluster file", "REPLICA": "An entry of `replicas`", "TLS": "Keys of `tls`", "LINKS": "Keys of `links`",
                 "REGIONS": "Keys of `regions`"},
     "protocol": {"PROTOCOL": "The protocol file", "SAYING": "An entry of `says`", "SIGN": "Keys of `sign`", "STACK": "Keys of `link`",
-                 "FRAME": "Keys of `frame`",
+                 "FRAME": "Keys of `frame`", "FORK": "A file that extends `cometbft`", "FORK_MESSAGE": "An entry of `messages`",
                  "COMPUTE": "What your functions can use"},
     "rules": {"RULES": "Keys of `rules`", "PREMISE": "Preconditions"},
     "model": {"MODEL": "The model file", "NODE": "A replica or client `r`"},

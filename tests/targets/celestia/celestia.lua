@@ -24,7 +24,8 @@ end
 
 local function over(m, c)
   local block = sized(encode(m, { without = "signature" }))
-  return "COMET::RAW_BYTES::SIGN" .. sized("\10" .. sized(c.id) .. "\18" .. sized(block) .. "\26" .. sized "compactBlock")
+  local request = "\10" .. sized(c.id) .. "\18" .. sized(block) .. "\26" .. sized "compactBlock"
+  return "COMET::RAW_BYTES::SIGN" .. sized(request)
 end
 
 local function asks(m, proposal)
@@ -37,11 +38,13 @@ local blocks, mempool = "propagation.Message", "mempool.Message"
 return protocol "celestia" {
   summary = "Celestia's CometBFT with compact blocks",
   extends = "cometbft",
-  schema = proto { path = "proto", "tendermint/propagation/types.proto", "tendermint/mempool/types.proto", "tendermint/types/block.proto" },
+  schema = proto { path = "proto", "tendermint/propagation/types.proto", "tendermint/mempool/types.proto",
+    "tendermint/types/block.proto" },
   channels = { [0x50] = blocks, [0x51] = blocks, [0x31] = mempool, [0x32] = mempool },
   messages = {
     compact_block = { is = "proposal", at = "proposal", fill = fill, over = over, into = "signature" },
-    recovery_part = { is = "block-part", fields = { ["part.index"] = "index", ["part.bytes"] = "data", ["part.proof"] = "proof" } },
+    recovery_part = { is = "block-part",
+      fields = { ["part.index"] = "index", ["part.bytes"] = "data", ["part.proof"] = "proof" } },
     want_parts = { asks = asks, channel = 0x51 },
     have_parts = {},
     txs = { is = "transactions" },
