@@ -4,6 +4,7 @@ local describe = require "protocols.lib.qbft"
 
 return protocol "besu"(describe {
   summary = "Besu: QBFT over RLPx; never run",
+  ---@diagnostic disable-next-line: undefined-global
   rules = ibft { catch_up = { "eth/4", "eth/7" } },
   has_access_lists = true,
   votes_in_round = true,

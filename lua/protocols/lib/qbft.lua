@@ -1,5 +1,6 @@
 -- QBFT over RLPx, which goquorum.lua and besu.lua share. The messages are those of consensus/istanbul/qbft in
 -- GoQuorum's source, and of consensus/qbft-core in Besu's.
+---@diagnostic disable: undefined-global -- only protocol files have these words, so luacheck checks them
 
 ---@class QbftVariant
 ---@field summary string

@@ -134,6 +134,8 @@ static const struct pair declared_globals[] = {
     {"scenario",
      "---@param name string\n---@return fun(scenario: turncoat.Scenario): table\nfunction scenario(name) end"},
     {"model", "---@param name string\n---@return fun(model: turncoat.Model): table\nfunction model(name) end"},
+    {"protocol", "---@alias turncoat.Fields table<string, any>\n---@param name string\n"
+                 "---@return fun(protocol: turncoat.Protocol|turncoat.Fork): table\nfunction protocol(name) end"},
     {"suite", "---@param name string\n---@return fun(suite: turncoat.Suite): table\nfunction suite(name) end"},
     {"probe", "---@class turncoat.Probes\n---@field use fun(name: string): any\n"
               "---@overload fun(name: string): fun(probe: turncoat.Probe): table\nprobe = {}"},
@@ -242,7 +244,9 @@ static void print_function(const struct tc_api_row *row, const char *owner)
     for (size_t i = 0; i < list.count; i++)
         printf("---@param %s%s %s\n", list.items[i].name, list.items[i].is_optional || list.is_loose ? "?" : "",
                list.is_loose ? "any" : GET(parameter_types, list.items[i].name));
-    if (*row->gives)
+    if (row->scope == TC_API_COMPUTE && strcmp(row->gives, "bytes") == 0) /* elsewhere they are a size */
+        printf("---@return string\n");
+    else if (*row->gives)
         printf("---@return %s\n", GET(result_types, row->gives));
     printf("function %s%s(", owner, row->name);
     for (size_t i = 0; i < list.count; i++)
