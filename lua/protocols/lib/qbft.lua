@@ -127,6 +127,8 @@ return function(variant)
     gossips = true,
     decides = "always",
     backs_off = true, -- each round lasts twice as long as the one before
+    -- GoQuorum's default. A genesis file may set another timeout, which init measures.
+    defaults = { view_timeout = 10, view_timeout_max = 80, decision_timeout = 60, ready_timeout = 120 },
     decided = ethereum_blocks {},
     rules = variant.rules,
   }

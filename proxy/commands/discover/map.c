@@ -136,7 +136,7 @@ int tc_discovered_map(struct tc_discovered_cluster *cluster, struct tc_error *er
     if (status < 0)
         return status;
     for (size_t i = 0; i < cluster->replica_count; i++)
-        if (!cluster->map->nodes[i].has_rpc)
+        if (cluster->replicas[i].program.home[0] && !cluster->map->nodes[i].has_rpc) /* the others are not asked */
             cluster->replicas[i].rpc = (struct tc_socket_end){0};
     if (cluster->replicas[0].program.protocol[0])
         add_remotes(cluster);
