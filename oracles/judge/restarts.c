@@ -25,8 +25,14 @@ static void note_message(struct tc_restarts *restarts, uint32_t n, const struct 
         return;
     struct tc_restart_replica *r = &restarts->replicas[m->from];
     r->spoken = tc_max(r->spoken, s->sequence);
+    if (!r->window)
+        return;
+    struct tc_restart_window *window = &restarts->windows[r->window - 1];
     if (r->is_unlinked)
-        restarts->windows[r->window - 1].last = tc_max(restarts->windows[r->window - 1].last, r->spoken);
+        window->last = tc_max(window->last, r->spoken);
+    /* A loss of power may have taken its last decisions, too. The oracle of durability judges that. */
+    if (r->decided < window->last)
+        window->first = tc_min(window->first, s->sequence);
 }
 
 static bool open_window(struct tc_restarts *restarts, uint16_t node)

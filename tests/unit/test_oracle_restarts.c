@@ -35,7 +35,8 @@ static void only_the_height_of_the_restart_is_excused(void **state)
         uint16_t restarted;
         uint64_t sequence;
         bool is_violated;
-    } rows[] = {{true, 1, 2, false}, {false, 1, 2, true}, {true, 2, 2, true}, {true, 1, 3, true}};
+    } rows[] = {{true, 1, 2, false}, {false, 1, 2, true}, {true, 2, 2, true}, {true, 1, 3, true}, {true, 1, 1, false},
+                /* it has lost that decision */};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct bench b;
         begin(&b, rows[i].forgets_votes, "equivocation");
