@@ -53,6 +53,7 @@ static void add_blamed(struct tc_oracle *o, uint16_t node, const struct tc_findi
     struct tc_finding f = *proof;
     f.oracle = tc_oracle_accountability.name;
     f.property = tc_oracle_accountability.property;
+    f.needs_memory = true;
     f.suspects = (struct tc_nodeset){0};
     tc_nodeset_add(&f.suspects, node);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
@@ -104,6 +105,7 @@ const struct tc_oracle_class tc_oracle_accountability = {
     .name = "accountability",
     .summary = "when the log forks, signed messages convict the traitors and no other replica",
     .property = TC_DETECTOR,
+    .needs_memory = true,
     .observations = TC_OBS_BIT(TC_OBS_EXECUTED),
     .size = sizeof(struct tc_oracle),
     .observe = accountability_observe,

@@ -265,6 +265,7 @@ static void report_broken_promise(struct tc_oracle *o, const struct tc_observati
     struct replica *r = &o->replicas[m->from];
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_durability, observation->time_ns, "broken-promise");
+    f.needs_memory = true;
     tc_nodeset_add(&f.suspects, m->from);
     tc_finding_place(&f, s);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);

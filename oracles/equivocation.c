@@ -201,6 +201,7 @@ const struct tc_oracle_class tc_oracle_equivocation = {
     .name = "equivocation",
     .summary = "catches nodes that sign two different values for one slot, with both messages",
     .property = TC_DETECTOR,
+    .needs_memory = true,
     .observations = TC_OBS_BIT(TC_OBS_MESSAGE),
     .kinds = TC_WANT_CONFLICT | TC_KIND_BIT(TC_KIND_VOTE),
     .init = equivocation_init,

@@ -39,7 +39,10 @@ struct tc_oracle {
     uint64_t early;       /* breaches from before all links were taken over */
     uint64_t unexplained; /* breaches that may rest on messages that were not read */
     bool has_withheld;    /* the attack has kept a message back; that counts as effective only later */
-    bool bypassed;        /* a link was spliced: nothing more is judged */
+    bool has_proposal;
+    const char *longest_type; /* of the messages that are neither proposals nor votes; NULL: there was none */
+    size_t longest_len;
+    bool bypassed; /* a link was spliced: nothing more is judged */
 };
 
 static void add_supporting_vote(struct tc_finding *f, const struct tc_oracle_env *env, struct tc_slice frame,
@@ -218,6 +221,7 @@ static void take_breach(void *self, const struct tc_breach *breach)
     tc_finding_begin(&f, &tc_oracle_justification, time_ns, "");
     tc_nodeset_add(&f.suspects, breach->replica);
     f.binds_wiped = binds_wiped;
+    f.needs_memory = breach->needs_memory;
     if (s) {
         f.roles = tc_roles_of(s->kind, s->phase);
         f.has_view = s->has_view;
@@ -274,6 +278,17 @@ static void judge_sent_message(struct tc_oracle *o, const struct tc_observation 
         ops->delivered(o->justifier, m->to, m, trusted);
 }
 
+static void note_kind(struct tc_oracle *o, const struct tc_message *m)
+{
+    if (m->statement_count == 0)
+        return;
+    o->has_proposal |= m->statements[0].kind == TC_KIND_PROPOSE;
+    if (m->statements[0].kind == TC_KIND_OTHER && m->frame.len > o->longest_len) {
+        o->longest_type = o->env->protocol->rows[m->statements[0].type].name;
+        o->longest_len = m->frame.len;
+    }
+}
+
 static void justification_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
     if (!o->justifier || !o->env->has_messages)
@@ -288,10 +303,12 @@ static void justification_observe(struct tc_oracle *o, const struct tc_observati
     o->has_withheld |= observation->kind == TC_OBS_MESSAGE && o->env->faults->active && !observation->message.delivered;
     if (o->env->protocol->justifier->set_time)
         o->env->protocol->justifier->set_time(o->justifier, observation->time_ns);
-    if (observation->kind == TC_OBS_MESSAGE)
+    if (observation->kind == TC_OBS_MESSAGE) {
+        note_kind(o, observation->message.message);
         judge_sent_message(o, observation);
-    else
+    } else {
         o->env->protocol->justifier->observed(o->justifier, observation);
+    }
 }
 
 static void judge_rest(struct tc_oracle *o, uint64_t now_ns)
@@ -336,10 +353,14 @@ static void describe_unexplained(const struct tc_oracle *o, uint64_t count, stru
     result->has_failed = tc_unread_describe(o->env->unread, &unread);
     tc_text_add(t, "the messages that were read do not explain %s step%s of correct replicas, ",
                 tc_say_number(count).text, count == 1 ? "" : "s");
-    if (result->has_failed)
+    if (result->has_failed) {
         tc_text_add(t, "and turncoat could not read %s; ", traffic);
-    else
+    } else if (!o->has_proposal && o->longest_type) {
+        result->has_failed = true;
+        tc_text_add(t, "and none was read as a proposal: perhaps '%s' holds one; ", o->longest_type);
+    } else {
         tc_text_add(t, "so other messages may bypass turncoat; ");
+    }
 }
 
 /* Such a vote is either unjustified or misread, so safety stays open. */

@@ -485,6 +485,7 @@ const struct tc_oracle_class tc_oracle_lock = {
     .name = "lock",
     .summary = "no correct replica votes against the lock that its own votes put on it",
     .property = TC_SAFETY,
+    .needs_memory = true,
     .observations = TC_OBS_BIT(TC_OBS_MESSAGE),
     .kinds =
         TC_KIND_BIT(TC_KIND_PROPOSE) | TC_KIND_BIT(TC_KIND_VOTE) | TC_KIND_BIT(TC_KIND_VIEW_CHANGE) | TC_WANT_SPOKEN,

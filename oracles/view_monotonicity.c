@@ -279,6 +279,7 @@ const struct tc_oracle_class tc_oracle_view_monotonicity = {
     .name = "view-monotonicity",
     .summary = "on one connection the views that a correct replica signs for never decrease",
     .property = TC_SAFETY,
+    .needs_memory = true,
     .observations = TC_OBS_BIT(TC_OBS_MESSAGE) | TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_NODE_UP) |
                     TC_OBS_BIT(TC_OBS_NODE_EXIT) | TC_OBS_BIT(TC_OBS_LINK_UP) | TC_OBS_BIT(TC_OBS_LINK_DOWN),
     .kinds = JUDGED_KINDS,

@@ -140,14 +140,22 @@ local function restore_value(m, genuine, traitor)
   return m:sign(traitor)
 end
 
-local function change_proof(stage, make)
+-- An aggregate can only have other signers. Where votes go to a collector, another probe asks about those.
+local function find_aggregate_obstacle(c, stage, changes_signers)
+  local habit = not c.rules.blocks and traffic.habit(stage.of)
+  if not (habit and habit.is_broadcast) then
+    absent[stage.series] = "an aggregate signature has no parts: the probe `certificates` asks about its shares"
+    return absent[stage.series]
+  end
+  return not changes_signers and "an aggregate signature has no parts" or nil
+end
+
+local function change_proof(stage, make, changes_signers)
   return function(c, o, which)
     local genuine = o.vote or o.genuine
-    if (shape.find_row(c, genuine.type) or {}).aggregate then
-      absent[stage.series] = "an aggregate signature has no parts: the probe `certificates` asks about its shares"
-      return nil, absent[stage.series]
-    end
-    local obstacle
+    local is_aggregate = (shape.find_row(c, genuine.type) or {}).aggregate
+    local obstacle = is_aggregate and find_aggregate_obstacle(c, stage, changes_signers)
+    if obstacle then return nil, obstacle end
     if not which then
       which, obstacle = find_proof(c, stage, o.s, genuine)
     end
@@ -170,8 +178,8 @@ local function list_proof(c, list, ...)
     if not (doubt.is_basic and stage.is_known) and (stage.proves_slot or not doubt.of_proposal) then
       local q = add_question(c, list, stage, doubt.name, {
         text = stage.noun .. " with " .. doubt.text,
-        doubt = change_proof(stage, doubt.make),
-        remake = change_proof(stage, members.remake),
+        doubt = change_proof(stage, doubt.make, doubt.is_basic),
+        remake = change_proof(stage, members.remake, true),
         differs = { "content", "certificates", stage.carrier and "signer" },
         unless = first,
       })

@@ -13,6 +13,7 @@ void tc_finding_begin(struct tc_finding *f, const struct tc_oracle_class *oracle
     memset(f, 0, sizeof *f);
     f->oracle = oracle->name;
     f->property = oracle->property;
+    f->needs_memory = oracle->needs_memory;
     f->time_ns = time_ns;
     tc_finding_set_cause(f, cause);
 }

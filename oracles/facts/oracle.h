@@ -80,6 +80,7 @@ struct tc_finding {
     struct tc_nodeset suspects; /* detector: the replicas it blames; property: those that breached it */
     bool has_view, has_sequence;
     bool is_unprovoked; /* a described protocol's rule that was broken before any fault: the run goes on past it */
+    bool needs_memory;  /* a replica that has only forgotten its own votes could have done it */
     bool binds_wiped;   /* it does not rest on anything that a replica may have lost with its disk */
     /* TC_VIOLATED or TC_EXPECTED where the oracle knows whether the faults exceed the protocol's bound; else 0, and
      * the judge weighs the faulty replicas */
@@ -180,6 +181,7 @@ struct tc_oracle_class {
     uint32_t kinds;
     /* needs every message: once a connection is spliced, its findings are dropped and it is not judged */
     bool needs_links;
+    bool needs_memory;     /* the default of its findings */
     bool binds_wiped;      /* a replica that lost its disk has its duties, though it is in the Byzantine set */
     bool needs_simulation; /* other worlds neither run nor list it */
     size_t size;           /* of the class's struct tc_oracle; the judge allocates it, zeroed but for env */

@@ -179,25 +179,32 @@ static struct tc_finding *find_finding_place(struct tc_judge *judge, struct subs
     return &subscriber->findings[count];
 }
 
-/* The replicas that count as faulty for this finding because they have restarted. No restart excuses a lost decision or
- * a crash. */
-static struct tc_nodeset find_forgetful(const struct tc_judge *judge, const struct tc_oracle_class *oracle,
-                                        const struct tc_finding *finding)
+/* Whether a restarted replica did it by forgetting its votes, alone or with traitors. */
+static bool is_excused_by_restart(const struct tc_judge *judge, const struct tc_finding *finding)
 {
     const struct tc_judge *own = tc_judge_of_group(judge, finding->group);
-    const bool rests_on_votes = (finding->property == TC_SAFETY || finding->property == TC_DETECTOR) &&
-                                oracle != &tc_oracle_durability && oracle != &tc_oracle_crashes;
-    return rests_on_votes ? tc_restarts_find_faulty(&own->restarts, &own->env, finding) : (struct tc_nodeset){0};
+    const struct tc_nodeset forgetful = tc_restarts_find_faulty(&own->restarts, &own->env, finding);
+    const struct tc_nodeset others = tc_nodeset_without(&finding->suspects, &forgetful);
+    return finding->needs_memory && !tc_nodeset_equal(&others, &finding->suspects) &&
+           tc_nodeset_subset(&others, &judge->faults.signed_for);
 }
 
-/* Whether a restarted replica did it, alone or with traitors. As a wiped one, it must decide what the others do. */
-static bool is_excused_by_restart(const struct tc_judge *judge, const struct tc_oracle_class *oracle,
-                                  const struct tc_finding *finding)
+/* Adds the restarted replicas to the faults of a finding, if they take those beyond the bound. They explain no crash,
+ * no lost decision, and no step that a replica's own messages do not justify. */
+static void count_restarts(const struct tc_judge *own, const struct tc_oracle_class *oracle, struct tc_finding *f)
 {
-    const struct tc_nodeset forgetful = find_forgetful(judge, oracle, finding);
-    const struct tc_nodeset others = tc_nodeset_without(&finding->suspects, &forgetful);
-    return !oracle->binds_wiped && !tc_nodeset_equal(&others, &finding->suspects) &&
-           tc_nodeset_subset(&others, &judge->faults.signed_for);
+    if (f->property != TC_SAFETY || oracle == &tc_oracle_crashes || oracle == &tc_oracle_durability ||
+        oracle == &tc_oracle_justification)
+        return;
+    const struct tc_nodeset forgetful = tc_restarts_find_faulty(&own->restarts, &own->env, f);
+    const struct tc_nodeset added = tc_nodeset_without(&forgetful, &f->faults.signed_for);
+    struct tc_nodeset all = f->faults.signed_for;
+    tc_nodeset_union(&all, &added);
+    if (tc_nodeset_empty(&added) ||
+        weigh_by_faults(own, &all, f->has_sequence ? f->sequence : f->undecided) == TC_VIOLATED)
+        return;
+    f->faults.signed_for = all;
+    tc_nodeset_union(&f->faults.wiped, &added);
 }
 
 /* Copies the finding to `place`, with what the judge adds. The evidence's bytes stay borrowed. */
@@ -208,13 +215,10 @@ static void complete_finding(const struct tc_judge *judge, const struct subscrib
     *place = *finding;
     place->oracle = subscriber->judgement.oracle->name;
     place->faults = own->faults;
-    const struct tc_nodeset forgetful = find_forgetful(judge, subscriber->judgement.oracle, finding);
-    const struct tc_nodeset added = tc_nodeset_without(&forgetful, &own->faults.signed_for);
-    tc_nodeset_union(&place->faults.signed_for, &added);
-    tc_nodeset_union(&place->faults.wiped, &added);
     place->mix = tc_halt_find_mix(&own->halt, place);
     place->undecided = own->decided + 1;
     place->order = judge->order;
+    count_restarts(own, subscriber->judgement.oracle, place);
     tc_resets_explain(&own->resets, &own->env.protocol_env, place);
     tc_halt_sign(&own->halt, &own->env.protocol_env, place);
     if (subscriber->judgement.oracle == &tc_oracle_crashes && judge->place[0] &&
@@ -296,8 +300,7 @@ void tc_judge_report(void *self, const struct tc_finding *finding)
     if (is_waived_crash(judge, subscriber, finding))
         return;
     if ((finding->property == TC_SAFETY && is_among_traitors(judge, subscriber->judgement.oracle, finding)) ||
-        is_excused_by_restart(judge, subscriber->judgement.oracle, finding) ||
-        tc_judge_set_aside(judge, subscriber, finding))
+        is_excused_by_restart(judge, finding) || tc_judge_set_aside(judge, subscriber, finding))
         return;
     struct tc_finding whole;
     const char *mark = tc_judge_find_mark(judge, subscriber, finding);
@@ -306,7 +309,8 @@ void tc_judge_report(void *self, const struct tc_finding *finding)
         return;
     /* The replicas become correct again, but a fork that they were allowed to make stays. */
     const bool has_restarts = !tc_nodeset_equal(&whole.faults.wiped, &judge->faults.wiped);
-    if (has_restarts && !judge->groups && !judge->captured_order && tc_judge_weigh(judge, &whole) == TC_EXPECTED)
+    if (has_restarts && subscriber->judgement.oracle == &tc_oracle_agreement && !judge->groups &&
+        !judge->captured_order)
         judge->captured_order = judge->order;
     store_finding(judge, subscriber, &whole);
     tc_judge_recount(judge);

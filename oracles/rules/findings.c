@@ -173,6 +173,7 @@ static void send_breach(struct tc_justifier *j, const struct place *at, const st
                                .statement = at->statement,
                                .view = at->view,
                                .sequence = is_change_step(at->step) ? 0 : at->sequence,
+                               .needs_memory = !cause,
                                .binds_wiped = cause && binds_wiped(&j->replicas[at->replica], at)};
     snprintf(breach.text, sizeof breach.text, "replica %u %s, but %s", (unsigned)at->replica, name_act(j, at).text,
              why);

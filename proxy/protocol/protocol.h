@@ -133,8 +133,9 @@ struct tc_breach {
     const struct tc_message *message; /* the message sent; NULL for an execution */
     const struct tc_statement *statement;
     uint64_t view, sequence; /* the slot concerned; sequence 0: that of the statement */
-    bool is_evident;  /* what the replica was seen to send proves it, so no message that was not read can excuse it */
-    bool binds_wiped; /* the replica has lost its data, but needs no memory of its own votes to keep this rule */
+    bool is_evident;   /* what the replica was seen to send proves it, so no message that was not read can excuse it */
+    bool needs_memory; /* the rule is about the replica's own earlier votes */
+    bool binds_wiped;  /* the replica has lost its data, but needs no memory of its own votes to keep this rule */
 };
 
 typedef void tc_breach_fn(void *self, const struct tc_breach *breach);

@@ -91,6 +91,7 @@ void tc_tendermint_justify_report(struct tc_justifier *j, const struct tc_ballot
                           .time_ns = s ? s->time_ns : steps->decided_ns,
                           .view = s ? s->key.view : 0,
                           .sequence = h->number,
+                          .needs_memory = verdict.rule == JUSTIFY_FORGOTTEN || verdict.rule == JUSTIFY_LOCKED,
                           .is_evident = verdict.rule == JUSTIFY_UNEXTENDED || verdict.rule == JUSTIFY_OVEREXTENDED};
     char place[32] = "", details[256] = "";
     if (s)

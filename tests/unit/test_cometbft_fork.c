@@ -76,6 +76,18 @@ static void a_vote_of_the_fork_is_signed_twice(void **state)
     assert_int_equal(p->verify(p, &env, &other.statements[0]), TC_ESIGNATURE);
 }
 
+static void a_vote_may_stand_in_bytes(void **state)
+{
+    const struct tc_protocol *p;
+    struct tc_message out;
+    assert_int_equal(extend("messages = { relayed = { is = 'vote', at = 'seal' } }", &p, &(struct tc_error){0}), 0);
+    const struct tc_message m = decode_from(p, make_frame("0a0e120a08011007220212002a001805"), 1);
+    assert_int_equal(m.statements[0].sequence, 7);
+    assert_encodes(p, &m);
+    assert_int_equal(p->sign(p, &env, &m, 2, &arena, &out), 0);
+    assert_int_equal(p->verify(p, &env, decode_from(p, out.frame, 2).statements), 0);
+}
+
 static void a_message_without_an_entry_names_its_channel(void **state)
 {
     const struct tc_protocol *p = make_fork();
@@ -106,6 +118,8 @@ static void mistakes_are_named(void **state)
 {
     static const char *const rows[][2] = {
         {"messages = { relayed = {} }", "holds a proposal or a vote in its field `vote`"},
+        {"messages = { relayed = { is = 'transactions' } }", "holds a proposal or a vote"},
+        {"messages = { relayed = { is = 'vote', at = 'vote', fields = {} } }", "either `at` or `fields`"},
         {"messages = { relayd = {} }", "the name of a message"},
         {"messages = { relayed = { is = 'ballot' } }", "found \"ballot\""},
         {"messages = { relayed = { is = 'vote', at = 'ballot' } }", "no field `ballot`"},
@@ -165,6 +179,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_vote_of_the_fork_is_signed_twice),
+        cmocka_unit_test(a_vote_may_stand_in_bytes),
         cmocka_unit_test(a_message_without_an_entry_names_its_channel),
         cmocka_unit_test(settings_have_the_forks_names),
         cmocka_unit_test(mistakes_are_named),

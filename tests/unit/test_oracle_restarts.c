@@ -67,6 +67,30 @@ static void restarts_count_towards_f(void **state)
     }
 }
 
+/* Its view change is a promise like a vote. */
+static void a_restarted_replica_may_forget_that_it_left_a_view(void **state)
+{
+    for (int forgets_votes = 0; forgets_votes < 2; forgets_votes++) {
+        struct bench b;
+        begin(&b, forgets_votes, "durability");
+        bench_broadcast(&b, (struct toy){.type = TOY_VIEW_CHANGE, .view = 1, .signer = 1});
+        restart(&b, 1);
+        vote(&b, 1, 2, 'b');
+        assert_int_equal(bench_verdict(&b, "durability") == TC_VIOLATED, !forgets_votes);
+    }
+}
+
+static void a_restart_excuses_no_false_certificate(void **state)
+{
+    const struct toy short_of_votes[] = {{.type = TOY_CERTIFICATE, .sequence = 2, .value = 'b', .signer = 1},
+                                         {.type = TOY_COMMIT, .sequence = 2, .value = 'b', .signer = 1}};
+    struct bench b;
+    begin(&b, true, "certificate-validity");
+    restart(&b, 1);
+    bench_message(&b, 1, 2, short_of_votes, 2);
+    assert_int_equal(bench_verdict(&b, "certificate-validity"), TC_VIOLATED);
+}
+
 static void a_restarted_replica_must_decide_as_the_others(void **state)
 {
     struct bench b;
@@ -82,6 +106,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_the_height_of_the_restart_is_excused),
         cmocka_unit_test(restarts_count_towards_f),
+        cmocka_unit_test(a_restarted_replica_may_forget_that_it_left_a_view),
+        cmocka_unit_test(a_restart_excuses_no_false_certificate),
         cmocka_unit_test(a_restarted_replica_must_decide_as_the_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -129,12 +129,13 @@ static void add_field(struct tc_reader *r, struct tc_protocol_file *file, struct
     const ProtobufCFieldDescriptor *one = standard[0] ? find_field(row->descriptor, standard) : &whole;
     const ProtobufCFieldDescriptor *other = own[0] ? find_field(entry->field->descriptor, own) : &whole;
     const struct tc_protocol_key key = tc_protocol_key(file, standard[0] ? "fields" : "at");
+    const bool is_packed = !standard[0] && other && tc_fields_type_of(other) == TC_FIELD_BYTES;
     if (!one)
         tc_read_fail(r, key.text, "%s: a %s of CometBFT has no field `%s`", key.text, row->name, standard);
     else if (!other)
         tc_read_fail(r, key.text, "%s: a %s has no field `%s`", key.text, entry->field->name, own);
-    else if (tc_fields_type_of(one) != tc_fields_type_of(other) || one->label == PROTOBUF_C_LABEL_REPEATED ||
-             other->label == PROTOBUF_C_LABEL_REPEATED)
+    else if ((tc_fields_type_of(one) != tc_fields_type_of(other) && !is_packed) ||
+             one->label == PROTOBUF_C_LABEL_REPEATED || other->label == PROTOBUF_C_LABEL_REPEATED)
         tc_read_fail(r, key.text, "%s: expected a single field of the same type as in a %s of CometBFT, found `%s`",
                      key.text, row->name, own);
     else if (entry->field_count == TC_FORK_FIELDS_MAX)
@@ -165,6 +166,8 @@ static void read_standard(struct tc_reader *r, struct tc_protocol_file *file, in
         add_field(r, file, entry, "", at);
         return;
     }
+    if (at[0])
+        tc_read_fail(r, tc_protocol_key(file, "at").text, "%s: expected either `at` or `fields`", entry->field->name);
     const int fields = lua_gettop(L);
     const ProtobufCMessageDescriptor *type = tc_cometbft_rows[entry->row].descriptor;
     for (unsigned i = 0; i < type->n_fields; i++, lua_pop(L, 1))
@@ -181,16 +184,11 @@ static void read_standard(struct tc_reader *r, struct tc_protocol_file *file, in
 }
 
 /* An entry without `is`. Nothing says that the fork sends it again, so its loss needs a new connection. */
-static void add_row(struct tc_reader *r, struct tc_protocol_file *file, struct tc_fork_message *entry)
+static void add_row(struct tc_protocol_file *file, struct tc_fork_message *entry)
 {
     struct tc_fork *fork = file->fork;
     const ProtobufCMessageDescriptor *type = entry->field->descriptor;
-    const char *statement = find_statement(type, SEARCH_DEPTH_MAX);
     const bool has_height = find_field(type, "height");
-    if (statement)
-        tc_read_fail(r, tc_protocol_key(file, "").text,
-                     "%s holds a proposal or a vote in its field `%s`, which would stay unseen: expected `is` and `at`",
-                     entry->field->name, statement);
     entry->row = (uint8_t)fork->base.row_count++;
     fork->rows[entry->row] = (struct tc_message_row){.name = entry->field->name,
                                                      .kind = TC_KIND_OTHER,
@@ -198,6 +196,18 @@ static void add_row(struct tc_reader *r, struct tc_protocol_file *file, struct t
                                                      .sequence_field = has_height ? "height" : NULL,
                                                      .view_field = find_field(type, "round") ? "round" : NULL,
                                                      .sent_once = has_height};
+}
+
+static void refuse_hidden(struct tc_reader *r, struct tc_protocol_file *file, const struct tc_fork_message *entry)
+{
+    const struct tc_message_row *row = &file->fork->rows[entry->row];
+    const char *statement = find_statement(entry->field->descriptor, SEARCH_DEPTH_MAX);
+    const bool is_seen =
+        row->is_signed || (entry->field_count > 0 && find_statement(row->descriptor, SEARCH_DEPTH_MAX));
+    if (statement && !is_seen)
+        tc_read_fail(r, tc_protocol_key(file, "").text,
+                     "%s holds a proposal or a vote in its field `%s`, which would stay unseen: expected `is` and `at`",
+                     entry->field->name, statement);
 }
 
 static void read_functions(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_fork_message *entry)
@@ -252,7 +262,9 @@ static void read_message(struct tc_reader *r, struct tc_protocol_file *file, int
     if (tc_read_string(r, table, "messages", "is", name, sizeof name))
         read_standard(r, file, table, name, entry);
     else
-        add_row(r, file, entry);
+        add_row(file, entry);
+    if (!r->code)
+        refuse_hidden(r, file, entry);
     if (!r->code)
         read_functions(r, file, table, entry);
     read_request(r, file, table, entry);

@@ -40,6 +40,8 @@ struct tc_run_checks {
 
     struct tc_nodeset keys_checked;   /* replicas with a signature that was verified */
     struct tc_nodeset other_clusters; /* nodes that announce another cluster id */
+    bool is_proposal_checked;
+    uint8_t proposals_wrong;          /* capture: those that did not verify */
     uint8_t keys_wrong[TC_NODES_MAX]; /* capture: messages of each node that did not verify */
     struct tc_run_first_sender first_senders[TC_REPLICAS_MAX];
     struct tc_run_silence silence;

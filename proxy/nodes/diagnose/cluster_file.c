@@ -62,26 +62,38 @@ static void check_home(struct tc_run_checks *checks, const struct tc_observation
                    tc_run_node_address(checks->nodes, broken->node), broken->text);
 }
 
-/* The first signed message that each replica sends on its own link must verify. A live run checks only messages before
- * the attack; a capture may begin during one, so there several messages in a row must fail. */
+static const char *name_signed_bytes(const struct tc_protocol *protocol)
+{
+    if (protocol->has_partial_signatures)
+        return "`sign` in the protocol file (over, into, as)";
+    return protocol->failure ? "the cluster's id, or `signs` or `over` in the protocol file" : "the cluster's id";
+}
+
+/* The first signed message that each replica sends on its own link must verify, and so must the first proposal. A live
+ * run checks only messages before the attack; a capture may begin during one, so there several in a row must fail. A
+ * description in `says` audits each type by itself. */
 static void check_key(struct tc_run_checks *checks, const struct tc_message *m)
 {
+    const struct tc_protocol *protocol = checks->session->protocol;
     const struct tc_statement *s = m->statements;
+    const bool is_proposal =
+        s->kind == TC_KIND_PROPOSE && !protocol->has_partial_signatures && !checks->is_proposal_checked;
     if (!s->signature.len || s->signer != m->from || m->from >= checks->session->cluster.n ||
-        tc_nodeset_has(&checks->keys_checked, m->from) || checks->session->protocol->rows[s->type].is_aggregate)
+        (tc_nodeset_has(&checks->keys_checked, m->from) && !is_proposal) || protocol->rows[s->type].is_aggregate)
         return;
-    const bool wrong =
-        checks->session->protocol->verify(checks->session->protocol, &checks->session->env, s) == TC_ESIGNATURE;
-    if (wrong && !checks->nodes->world->can_attack && ++checks->keys_wrong[m->from] < CAPTURED_WRONG_MIN)
+    const int rc = protocol->verify(protocol, &checks->session->env, s);
+    uint8_t *wrong = is_proposal ? &checks->proposals_wrong : &checks->keys_wrong[m->from];
+    if (rc == TC_ESIGNATURE && !checks->nodes->world->can_attack && ++*wrong < CAPTURED_WRONG_MIN)
         return;
     tc_nodeset_add(&checks->keys_checked, m->from);
-    if (wrong)
+    checks->is_proposal_checked |= is_proposal;
+    if (rc == TC_ESCRIPT && !protocol->has_partial_signatures)
+        reject_cluster(checks, TC_EUSAGE, "the protocol file cannot verify a %s: %s", m->type,
+                       protocol->failure(protocol));
+    if (rc == TC_ESIGNATURE)
         reject_cluster(checks, TC_ESIGNATURE,
                        "replica %u: the signature of its %s does not verify: its key (or public_key) or %s is wrong",
-                       m->from, m->type,
-                       checks->session->protocol->has_partial_signatures
-                           ? "`sign` in the protocol file (over, into, as)"
-                           : "the cluster's id");
+                       m->from, m->type, name_signed_bytes(protocol));
 }
 
 static bool has_all_keys(const struct tc_run_checks *checks)

@@ -80,6 +80,16 @@ static int copy_field(const struct tc_fork *fork, struct tc_fields from, const c
         rc = descend(&holder, &target, arena);
     if (rc == 0 && source[0])
         rc = tc_fields_get(from, source, 0, &value);
+    if (rc == 0 && !target[0] && value.type == TC_FIELD_BYTES) {
+        ProtobufCMessage *made = NULL;
+        rc = tc_fields_unpack(to->descriptor, value.bytes, arena, &made);
+        to->base = made;
+        return rc;
+    }
+    if (rc == 0 && !source[0] && target[0] && tc_fields_type_of(tc_fields_find(holder, target)) == TC_FIELD_BYTES) {
+        value = (struct tc_field_value){.type = TC_FIELD_BYTES};
+        rc = tc_fields_pack(from.base, arena, &value.bytes);
+    }
     if (rc == 0 && !target[0])
         return convert(fork, value.message, to->descriptor, is_to_fork, arena, to);
     if (rc == TC_ENOT_FOUND || (rc == 0 && value.type == TC_FIELD_MESSAGE && !value.message.base))
