@@ -180,7 +180,9 @@ local function list_proof(c, list, ...)
         text = stage.noun .. " with " .. doubt.text,
         doubt = change_proof(stage, doubt.make, doubt.is_basic),
         remake = change_proof(stage, members.remake, true),
-        differs = { "content", "certificates", stage.carrier and "signer" },
+        -- Without any signer, it may no longer be read as a certificate.
+        differs = doubt.name == "empty" and { "content", "certificates", "type", "slot", "signer" }
+          or { "content", "certificates", stage.carrier and "signer" },
         unless = first,
       })
       first = first or q.name
