@@ -189,12 +189,14 @@ local function find_stock(setup, model)
   return not setup.is_check and not is_described and stock.find(setup, model) or nil
 end
 
--- Returns the model with the decisions of Ethereum's JSON-RPC, if the replicas serve that.
+-- Returns the model with the decisions of Ethereum's JSON-RPC, if the replicas serve that and their blocks are final.
+-- With one voting phase, only later blocks make a block final.
 local function try_blocks(setup, model)
-  if setup.is_check or not ethereum.may_serve(model) then return model end
+  if setup.is_check or not ethereum.may_serve(model) or #(model.votes or {}) == 1 then return model end
   local rpc = ethereum.write_rpc(model.project)
   local run = runs.make(setup, { { name = "watch", cluster = runs.draft_block_reader(setup, rpc) } })[1]
-  if (run.report.decisions or 0) == 0 then return model end
+  local differs = lists.find(runs.list_findings { run }, function(finding) return finding.oracle == "agreement" end)
+  if (run.report.decisions or 0) == 0 or differs then return model end
   model.project.blocks = { rpc = rpc }
   return learn.outline(model.project, model.runs)
 end

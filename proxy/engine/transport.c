@@ -13,6 +13,7 @@
 #include <string.h>
 
 #define PREAMBLE_PAUSE_NS UINT64_C(5000000)
+#define STAGGER_NS        UINT64_C(200000000)
 
 /* Counts a message that exceeds the frame limit and was forwarded as a whole. It is noted once per connection and
  * direction, since block sync sends one such message after another. */
@@ -50,14 +51,27 @@ static void pass_note(struct tc_engine *e, struct tc_pair *pair)
     }
 }
 
-/* Whether the bytes for the dialler must wait. The listener's preamble makes the dialler send its handshake, and Kaia's
- * listener discards that if it reads it together with the dialler's preamble. A network's latency keeps them apart. */
+/* How long the first bytes for the dialler wait, in place of what a real network does by itself.
+ *
+ * The listener's preamble makes the dialler send its handshake, and Kaia's listener discards that if it reads it
+ * together with the dialler's preamble. And two nodes that dial each other at one instant may each keep another
+ * connection, and so lose both. Exact clocks would repeat that for ever. */
+static uint64_t choose_pause_ns(const struct tc_engine *e, const struct tc_pair *pair)
+{
+    const uint64_t link = (uint64_t)pair->from << 16 | pair->to;
+    const uint64_t random = tc_random_mix(tc_random_mix(e->config.seed, link), e->now_ns);
+    return (pair->io.has_preamble ? PREAMBLE_PAUSE_NS : 0) +
+           (pair->io.keeps_first ? 1 + tc_random_below(random, STAGGER_NS) : 0);
+}
+
+/* Whether the bytes for the dialler must wait. */
 static bool is_paused(struct tc_engine *e, uint32_t conn, struct tc_pair *pair)
 {
-    if (pair->resume_ns == 0 && pair->io.has_preamble &&
-        tc_schedule_put(e->schedule, (conn | 1) + 1, e->now_ns, e->now_ns + PREAMBLE_PAUSE_NS, true,
-                        tc_bytes_slice(&pair->io.wire[0]), 0, TC_ITEM_RESUME) == 0)
-        pair->resume_ns = e->now_ns + PREAMBLE_PAUSE_NS;
+    const uint64_t pause_ns =
+        pair->resume_ns == 0 && (pair->io.has_preamble || pair->io.keeps_first) ? choose_pause_ns(e, pair) : 0;
+    if (pause_ns > 0 && tc_schedule_put(e->schedule, (conn | 1) + 1, e->now_ns, e->now_ns + pause_ns, true,
+                                        tc_bytes_slice(&pair->io.wire[0]), 0, TC_ITEM_RESUME) == 0)
+        pair->resume_ns = e->now_ns + pause_ns;
     return e->now_ns < pair->resume_ns;
 }
 

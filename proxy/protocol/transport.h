@@ -49,6 +49,7 @@ struct tc_transport_io {
     const char *note;                   /* for the run, valid until the next call; reset by the caller */
     bool has_dialler; /* the handshake has shown that `dialler` is the node at side 0; reset by the caller */
     uint16_t dialler;
+    bool keeps_first;          /* of two connections with a peer, each node keeps the one that it completes first */
     bool has_preamble;         /* each side sends some bytes before its handshake */
     bool carries_bytes;        /* `frames` and `send` carry a stream of bytes, which need not consist of whole frames */
     bool is_unread;            /* the transport cannot read this connection, and passes its bytes from now on */

@@ -35,9 +35,10 @@ static int check_rpc(const struct tc_run *run, struct tc_error *err)
     const struct tc_cluster_spec *spec = &run->scenario->cluster;
     for (uint32_t i = 0; i < spec->cluster.n && !run->nodes.driver->rpc; i++)
         if (spec->nodes[i].rpc[0])
-            return tc_error_set(err, TC_EUSAGE, "%s:%u: rpc of replica %u: turncoat cannot query nodes of %s",
-                                tc_run_cluster_path(&run->nodes), spec->nodes[i].rpc_line, i,
-                                run->session.protocol->name);
+            return tc_error_set(
+                err, TC_EUSAGE,
+                "%s:%u: rpc of replica %u: turncoat cannot query nodes of %s. Delete `rpc`, or let `decided` use it",
+                tc_run_cluster_path(&run->nodes), spec->nodes[i].rpc_line, i, run->session.protocol->name);
     if (run->request->world->can_attack && tc_run_get_load(&run->nodes).is_given && tc_run_load_obstacle(&run->nodes))
         return tc_error_set(err, TC_EUSAGE, "%s: the built-in load cannot be used: %s",
                             run->scenario->chain_load.is_given ? run->scenario->path : tc_run_cluster_path(&run->nodes),

@@ -49,6 +49,7 @@ struct tc_layer_class {
     size_t size;          /* bytes of its state, which begins with struct tc_layer and is zeroed at first */
     bool has_names;       /* it names pieces, so the engine gets the frames of piece.h instead of bare bytes */
     unsigned key_kinds;   /* of a layer of security: bit set of the enum tc_identity_kind that it accepts */
+    bool keeps_first;     /* as tc_transport_io.keeps_first */
 
     /* Writes the id by which peers know the owner of a public key. NULL: the key in hexadecimal digits. */
     void (*write_id)(const struct tc_identity *identity, char id[static TC_IDENTITY_ID_SIZE]);

@@ -184,6 +184,7 @@ const struct tc_layer_class tc_rlpx_layer = {
     .below = "tcp",
     .size = sizeof(struct rlpx),
     .key_kinds = 1u << TC_IDENTITY_SECP256K1,
+    .keeps_first = true,
     .write_id = write_id,
     .receive = receive_bytes,
     .send = send_frame,

@@ -286,6 +286,8 @@ static int start_stack(struct tc_transport *t, struct tc_transport_io *io, struc
     s->io = io;
     io->carries_bytes = !s->has_names && s->top->class->role != TC_LAYER_MULTIPLEXER;
     io->has_preamble = s->bottom->link->preamble > 0;
+    for (const struct tc_layer *l = s->bottom; l; l = l->upper)
+        io->keeps_first |= l->class->keeps_first;
     const int refusal = s->config.lacks_key ? TC_EKEY : TC_EUNSUPPORTED;
     int status = s->config.unread_reason ? tc_error_set(&s->err, refusal, "%s", s->config.unread_reason)
                                          : tc_stack_find_identities(s);
