@@ -24,6 +24,7 @@ struct listing {
     const char *lua_dir;
     const char *tag;                    /* NULL: any */
     const struct tc_protocol *protocol; /* NULL: any */
+    bool forgets_votes;                 /* the cluster file says stores_votes = false */
     bool lacks_key;                     /* the cluster file names no key of a replica */
     enum form form;
     const char *kind;     /* the present one */
@@ -49,6 +50,9 @@ static const char *find_need(const struct listing *list, const struct tc_script_
     const char *need = tc_protocol_lacks(list->protocol, info);
     if (!need && list->lacks_key && tc_script_needs(info, TC_NEEDS_KEYS))
         return "`key` in the cluster file";
+    for (size_t i = 0; !need && list->forgets_votes && i < sizeof info->needs / sizeof *info->needs; i++)
+        if (strcmp(info->needs[i], "stored votes") == 0)
+            return "replicas that store their votes";
     return need;
 }
 
@@ -87,6 +91,7 @@ static int list_for_cluster(struct listing list, const char *path, struct tc_err
         return tc_error_wrap(err, "cannot tell which attacks fit %s", path);
     json_auto_t *gaps = tc_gaps_list(list.protocol, &spec);
     list.lacks_key = tc_json_find(gaps, "name", TC_GAP_KEY);
+    list.forgets_votes = spec.cluster.forgets_votes;
     if (list.form == FULL) {
         list.unfit = &unfit;
         printf("attacks that fit %s (protocol %s)\n", path, list.protocol->name);
