@@ -5,7 +5,6 @@ if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-maybe-uninitialized) # gcc does not know that cmocka's assertions do not return
 endif()
 add_compile_definitions(TC_SOURCE_DIR="${CMAKE_SOURCE_DIR}" TC_SOURCE_LUA_DIR="${CMAKE_SOURCE_DIR}/lua")
-set_property(SOURCE unit/test_bls.c PROPERTY COMPILE_DEFINITIONS TC_BINARY_DIR="${CMAKE_BINARY_DIR}")
 
 file(GLOB TC_TEST_LIB CONFIGURE_DEPENDS lib/*.c)
 add_library(tc_testlib STATIC EXCLUDE_FROM_ALL ${TC_TEST_LIB})
@@ -52,6 +51,7 @@ foreach(source ${TC_SUITES})
   endif()
 endforeach()
 tc_joined(suites unit/main.c main ${TC_SUITES})
+set_target_properties(suites PROPERTIES BUILD_RPATH "$ORIGIN/..") # for the library of BLS
 
 # ---- fuzz targets: a program each with libFuzzer; else the program `fuzz_replay`, which replays their corpora ----
 file(GLOB TC_FUZZERS CONFIGURE_DEPENDS fuzz/fuzz_*.c)

@@ -36,7 +36,9 @@ static void read_addresses(struct tc_slice text)
     struct tc_cometbft_places places;
     char address[64];
     struct tc_settings settings;
-    (void)tc_cometbft_config_parse(text, &(struct tc_cometbft_start){text, text, NULL}, &settings, &places, NULL);
+    (void)tc_cometbft_config_parse(text,
+                                   &(struct tc_cometbft_start){text, text, NULL, "consensus.timeout_commit=pause\n"},
+                                   &settings, &places, NULL);
     const struct tc_slice texts[] = {text, places.listen, places.external, places.persistent_peers, places.seeds};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         if (tc_cometbft_address_read(texts[i], "host", address, sizeof address) && !strchr(address, ':'))

@@ -12,7 +12,7 @@
 /* Replica i has the secret i + 1. */
 static struct tc_keyring *make_keys(void)
 {
-    void *library = dlopen(TC_BINARY_DIR "/" TC_BLS_FILE, RTLD_NOW);
+    void *library = dlopen(TC_BLS_FILE, RTLD_NOW);
     if (!library)
         skip_because("this tree has no " TC_BLS_FILE);
     struct tc_keyring *keys = tc_keyring_new(TC_SCHEME_ED25519);

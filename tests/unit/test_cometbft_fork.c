@@ -68,7 +68,7 @@ static void a_vote_of_the_fork_is_signed_twice(void **state)
     assert_int_equal(tc_cometbft.verify(&tc_cometbft, &env, &plain), TC_ESIGNATURE);
 
     /* Only the fork's own signature covers the hops. */
-    uint8_t *changed = (uint8_t *)(uintptr_t)tc_arena_copy(&arena, out.frame).data;
+    uint8_t *changed = memcpy(tc_arena_alloc(&arena, out.frame.len), out.frame.data, out.frame.len);
     uint8_t *hops = memmem(changed, out.frame.len, "\x18\x05", 2);
     assert_non_null(hops);
     hops[1]++;
@@ -144,8 +144,10 @@ static void changed_frames_are_harmless(void **state)
     const struct tc_protocol *p = make_fork();
     for (uint64_t seed = 0; seed < 5000; seed++) {
         tc_arena_reset(&arena);
-        struct tc_message m = {.frame = make_frame(RELAYED), .from = 1}, out;
-        uint8_t *body = (uint8_t *)(uintptr_t)m.frame.data + TC_CHANNEL_FRAME_HEAD;
+        const struct tc_slice genuine = make_frame(RELAYED);
+        uint8_t *bytes = memcpy(tc_arena_alloc(&arena, genuine.len), genuine.data, genuine.len);
+        struct tc_message m = {.frame = {bytes, genuine.len}, .from = 1}, out;
+        uint8_t *body = bytes + TC_CHANNEL_FRAME_HEAD;
         for (uint64_t i = 0; i <= seed % 3; i++) {
             const uint64_t random = tc_random_mix(seed, i);
             body[random % (m.frame.len - TC_CHANNEL_FRAME_HEAD)] = (uint8_t)(random >> 32);

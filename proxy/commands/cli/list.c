@@ -50,7 +50,7 @@ static const char *find_need(const struct listing *list, const struct tc_script_
     const char *need = tc_protocol_lacks(list->protocol, info);
     if (!need && list->lacks_key && tc_script_needs(info, TC_NEEDS_KEYS))
         return "`key` in the cluster file";
-    for (size_t i = 0; !need && list->forgets_votes && i < sizeof info->needs / sizeof *info->needs; i++)
+    for (uint32_t i = 0; !need && list->forgets_votes && i < info->need_count; i++)
         if (strcmp(info->needs[i], "stored votes") == 0)
             return "replicas that store their votes";
     return need;
