@@ -5,6 +5,7 @@ execute_process(COMMAND ${TC_CARGO} --version OUTPUT_VARIABLE cargo_says ERROR_Q
 string(REGEX MATCH "[0-9.]+" cargo_version "${cargo_says}")
 if(NOT "${cargo_version}" VERSION_GREATER_EQUAL 1.85)
   message(STATUS "There is no Cargo 1.85 or later, so this build cannot sign or verify with BLS12-381.")
+  add_custom_target(bls)
   return()
 endif()
 
