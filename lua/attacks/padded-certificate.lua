@@ -5,7 +5,7 @@ local function repeated(c, signer)
 end
 
 -- The new view with the proposals that follow from the view changes in it.
-local function reorder_from_changes(c, m)
+local function reorder_from_changes(c, m, like)
   local stable, top, values, changes, first = 0, 0, {}, {}, nil
   for i, statement in ipairs(m.statements) do
     if statement.kind == "checkpoint" then
@@ -20,14 +20,14 @@ local function reorder_from_changes(c, m)
   if not first then return m end
   changes[first] = {}
   for sequence = math.max(stable, top - c.window) + 1, top do
-    local order, why = proposal_for(c, c.state.proposal, { view = m.view, sequence = sequence, value = values[sequence] or NIL })
+    local order, why = proposal_for(c, like, { view = m.view, sequence = sequence, value = values[sequence] or NIL })
     if not order then return nil, why end
     table.insert(changes[first], order:sign(m.signer))
   end
   return m:with_statements(changes)
 end
 
-local function pad_new_view(c, m)
+local function pad_new_view(c, m, like)
   local changes = m:certificates()[1]
   if not changes or not changes.signers[1] then return nil, "it carries no signed view changes" end
   local signer = changes.signers[1]
@@ -36,8 +36,17 @@ local function pad_new_view(c, m)
   end
   local padded, why = m:with_signers(repeated(c, signer))
   if not padded then return nil, why end
-  return reorder_from_changes(c, padded)
+  return reorder_from_changes(c, padded, like)
 end
+
+local function pad_proposal(c, m)
+  local justify = certificate_of(m)
+  if not (justify and justify.signers[1]) then return nil, "it carries no certificate with signers" end
+  return m:with_signers(repeated(c, justify.signers[1]))
+end
+
+-- A checkpoint would prove the value in place of the view changes. Their intervals are multiples of 4.
+local function is_between_checkpoints(m) return m.sequence % 4 == 1 end
 
 return attack "padded-certificate" {
   summary  = "When the traitor leads, it sends certificates that reach the size of a quorum by repeating "
@@ -54,39 +63,20 @@ return attack "padded-certificate" {
   expect   = { safety = true },
   verdict  = "holds  justification  replicas that received one signature three times did not follow",
 
-  on_start = function(c)
-    c.state.in_proposals = c:carries("propose", "certificate")
-    premise_open(c, "replica %d sent no certificate, because it did not lead", c.traitors[1])
+  run = function(c, a)
+    local traitor = c.traitors[1]
+    if c:carries("propose", "certificate") then
+      c:forge({ "propose", sequence = "any", by = traitor }, function(m) return pad_proposal(c, m) end)
+    else
+      -- PBFT has certificates only in new views, so the leader must stop while there is something to prove.
+      local leader = c:leader(0)
+      local proposal = c:given({ "propose", view = 0, sequence = "any", where = is_between_checkpoints }).message
+      c:await(0) -- All backups get the proposal.
+      local resume = pause_for(c, leader, a.pause)
+      c:forge({ "new_view", by = traitor }, function(m) return pad_new_view(c, m, proposal) end)
+      c:given { "new_view", by = traitor }
+      resume(c)
+      c:resume(leader) -- the script must end with an action, or the forgery would end with its first copy
+    end
   end,
-
-  on_message = by_signer(function(c, m, a)
-    local s = c.state
-    if m.kind == "propose" and not s.in_proposals then
-      -- PBFT has certificates of view changes only. The leader stops as soon as all have a proposal that no checkpoint
-      -- will cover: there is something to prove then.
-      local leader = c:leader(m.view)
-      s.proposal = s.proposal or m:copy()
-      if s.resume or m.view ~= c.view or m.from ~= leader or m.sequence % 4 ~= 1 then return end
-      s.shown = (s.shown or 0) + 1
-      if s.shown == c.n - 1 then s.resume = pause_for(c, leader, a.pause) end
-      return
-    end
-    if not m:has("signer") or not c:is_traitor(m.signer) then return end
-    if m.kind == "propose" then
-      local justify = certificate_of(m)
-      if not justify or not justify.signers[1] then return end
-      local padded, why = m:with_signers(repeated(c, justify.signers[1]))
-      if not padded then return premise_open(c, "the certificate cannot be changed: %s", why) end
-      premise_shown(c, "replica %d sent a certificate that repeats one signature", m.signer)
-      return replace(padded, "one signature, a quorum of times")
-    end
-    if s.resume then s.resume(c) end
-    if s[m.view] == nil then
-      local padded, why = pad_new_view(c, m)
-      s[m.view] = padded or false
-      if not padded then return premise_open(c, "the new view cannot be changed: %s", why) end
-      premise_shown(c, "replica %d sent a new view that repeats one view change", m.signer)
-    end
-    if s[m.view] then return replace(s[m.view], "one view change, a quorum of times") end
-  end),
 }

@@ -35,19 +35,12 @@ return attack "wrong-time" {
   run = function(c, a)
     local victims = choose_victims(c)
     if #victims == 0 then return premise_open(c, "the cluster tolerates no replica with a wrong clock") end
-    local highest = -1
-    local function is_new(decision) return decision.sequence > highest end
     for _, offset in ipairs { -a.behind, a.ahead } do
       for _, id in ipairs(victims) do c:skew(id, offset) end
-      premise_open(c, "fewer than %d decisions were made while the clocks were %s", a.decisions, offset < 0 and "behind" or "ahead")
-      c:prolong(1)
       c:await(1) -- Decisions that are under way have their times already.
-      for _ = 1, a.decisions do
-        c:prolong(c.recovery_bound)
-        highest = c:await { event = "decide", where = is_new }.sequence
-      end
+      local first = c:given { "decide", sequence = "any" }
+      local within = math.min(a.decisions * c.recovery_bound, 3600)
+      c:given { "decide", sequence = { min = first.sequence + a.decisions - 1 }, within = within }
     end
-    premise_shown(c, "the clocks of %d of %d replicas were %g s behind, and then %g s ahead", #victims, c.n, a.behind, a.ahead)
-    c:finish()
   end,
 }
