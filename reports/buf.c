@@ -2,6 +2,9 @@
 
 #include "oracles/facts/text.h"
 #include "proxy/base/array.h"
+#include "proxy/base/characters.h"
+#include "proxy/base/files/files.h"
+#include "proxy/base/order.h"
 
 #include <math.h>
 #include <sodium.h>
@@ -203,14 +206,10 @@ void tc_buf_json_nodes(struct tc_buf *t, const char *name, const struct tc_nodes
 
 void tc_buf_hex(struct tc_buf *t, struct tc_slice bytes)
 {
-    static const char digits[] = "0123456789abcdef";
     if (bytes.len > TC_BUF_MAX / 2 || !reserve_room(t, bytes.len * 2))
         return;
-    for (size_t i = 0; i < bytes.len; i++) {
-        t->data[t->len++] = digits[bytes.data[i] >> 4];
-        t->data[t->len++] = digits[bytes.data[i] & 15];
-    }
-    t->data[t->len] = '\0';
+    tc_hex_write(t->data + t->len, bytes.data, bytes.len);
+    t->len += 2 * bytes.len;
 }
 
 void tc_buf_count(struct tc_buf *t, uint64_t count)
@@ -280,6 +279,14 @@ void tc_buf_base64(struct tc_buf *t, struct tc_slice bytes)
         return;
     sodium_bin2base64(t->data + t->len, len + 1, bytes.data, bytes.len, sodium_base64_VARIANT_ORIGINAL);
     t->len += len;
+}
+
+int tc_buf_load(struct tc_buf *t, const char *path, size_t size_max, struct tc_error *err)
+{
+    tc_buf_free(t);
+    const int status = tc_files_load(path, tc_min(size_max, TC_BUF_MAX - 1), &t->data, &t->len, err);
+    t->_capacity = t->data ? t->len + 1 : 0;
+    return status;
 }
 
 const char *tc_buf_get(const struct tc_buf *t)

@@ -3,6 +3,7 @@
 #ifndef TC_BUF_H
 #define TC_BUF_H
 
+#include "proxy/base/error.h"
 #include "proxy/base/types.h"
 
 #include <stdarg.h>
@@ -26,6 +27,9 @@ enum tc_escape {
 
 /* Frees the text; the buffer is empty and can be used again. */
 void tc_buf_free(struct tc_buf *t);
+
+/* Replaces the text by that of a whole file. Errors as tc_files_load. */
+int tc_buf_load(struct tc_buf *t, const char *path, size_t size_max, struct tc_error *err);
 
 /* Add text without escaping it. */
 void tc_buf_bytes(struct tc_buf *t, const char *bytes, size_t len);

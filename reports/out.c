@@ -185,26 +185,7 @@ int tc_out_file(const char *dir, const char *name, const struct tc_buf *text, st
 
 int tc_out_read(const char *dir, const char *name, size_t bytes_max, struct tc_buf *text, struct tc_error *err)
 {
-    char path[640], piece[16384];
+    char path[PATH_MAX];
     snprintf(path, sizeof path, "%s/%s", dir, name);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return tc_error_set(err, errno == ENOENT ? TC_ENOT_FOUND : TC_EIO, "%s: %s", path, strerror(errno));
-    int rc = 0;
-    for (;;) {
-        ssize_t got = read(fd, piece, sizeof piece);
-        if (got < 0 && errno == EINTR)
-            continue;
-        if (got < 0)
-            rc = tc_error_set(err, TC_EIO, "%s: %s", path, strerror(errno));
-        else if (text->len + (size_t)got > bytes_max || text->len + (size_t)got >= TC_BUF_MAX)
-            rc = tc_error_set(err, TC_ELIMIT, "%s: larger than %zu bytes", path, bytes_max);
-        if (got <= 0 || rc != 0 || text->failed)
-            break;
-        tc_buf_bytes(text, piece, (size_t)got);
-    }
-    close(fd);
-    if (rc == 0 && text->failed)
-        rc = tc_error_set(err, TC_EMEMORY, "%s: no memory to read it", path);
-    return rc;
+    return tc_buf_load(text, path, bytes_max, err);
 }

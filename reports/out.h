@@ -50,7 +50,7 @@ bool tc_out_has_room(const char *dir, const char *name, uint64_t bytes);
 unsigned tc_out_spares(const char *dir);
 const char *tc_out_spare_names(unsigned set, char names[static 96]);
 
-/* Reads a whole file of at most bytes_max bytes into `text`. TC_ENOT_FOUND if there is none, TC_EIO, TC_ELIMIT. */
+/* tc_buf_load of DIR/NAME. */
 int tc_out_read(const char *dir, const char *name, size_t bytes_max, struct tc_buf *text, struct tc_error *err);
 
 /* Turns a name into a directory name that cannot lead out of its parent. */

@@ -1,15 +1,18 @@
 #include "characters.h"
 
+#include <nettle/base16.h>
+#include <sodium.h>
+
 bool tc_hex_read(const void *digits, uint8_t *out, size_t len)
 {
-    const uint8_t *at = digits;
-    for (size_t i = 0; i < len; i++, at += 2) {
-        const int high = tc_hex_digit(at[0]), low = high < 0 ? -1 : tc_hex_digit(at[1]);
-        if (low < 0)
-            return false;
-        out[i] = (uint8_t)(high << 4 | low);
-    }
-    return true;
+    return sodium_hex2bin(out, len, digits, 2 * len, NULL, NULL, NULL) == 0;
+}
+
+char *tc_hex_write(char *out, const void *bytes, size_t len)
+{
+    base16_encode_update(out, len, bytes);
+    out[2 * len] = '\0';
+    return out;
 }
 
 size_t tc_utf8_read(const uint8_t *at, size_t len, uint32_t *c)

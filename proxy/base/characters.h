@@ -31,6 +31,9 @@ static inline int tc_hex_digit(uint8_t c)
 /* Decodes 2 * len digits. False: one is none, and nothing behind it was read. */
 bool tc_hex_read(const void *digits, uint8_t *out, size_t len);
 
+/* Writes 2 * len digits in lower case, and a NUL. Returns `out`. */
+char *tc_hex_write(char *out, const void *bytes, size_t len);
+
 /* Reads the character at the start of `len` > 0 bytes, and returns its length; 0: it is no UTF-8. Half a surrogate pair
  * counts as a character. */
 size_t tc_utf8_read(const uint8_t *at, size_t len, uint32_t *c);

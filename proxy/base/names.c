@@ -1,5 +1,7 @@
 #include "names.h"
 
+#include "characters.h"
+#include "order.h"
 #include "words.h"
 
 #include <stdio.h>
@@ -140,19 +142,11 @@ const char *tc_value_brief(const struct tc_value *value, char buffer[static TC_V
 
 const char *tc_value_text(const struct tc_value *value, size_t digest_bytes, char buffer[static 65])
 {
-    static const char digits[] = "0123456789abcdef";
     if (value->state != TC_VALUE_BYTES) {
         memcpy(buffer, value->state == TC_VALUE_NIL ? "nil" : "", value->state == TC_VALUE_NIL ? 4 : 1);
         return buffer;
     }
-    if (digest_bytes > TC_VALUE_SIZE)
-        digest_bytes = TC_VALUE_SIZE;
-    for (size_t i = 0; i < digest_bytes; i++) {
-        buffer[2 * i] = digits[value->bytes[i] >> 4];
-        buffer[2 * i + 1] = digits[value->bytes[i] & 15u];
-    }
-    buffer[2 * digest_bytes] = 0;
-    return buffer;
+    return tc_hex_write(buffer, value->bytes, tc_min(digest_bytes, TC_VALUE_SIZE));
 }
 
 const char *tc_outcome_name(enum tc_outcome outcome)

@@ -1,6 +1,8 @@
 /* Fields as one line of text, for notes, traces and the log. Bounded by the caller's buffer and by depth. */
 #include "fields.h"
 #include "fields_alloc.h"
+#include "proxy/base/characters.h"
+#include "proxy/base/order.h"
 #include "proxy/base/words.h"
 
 #define BYTES_SHOWN    8
@@ -9,10 +11,9 @@
 
 static void put_bytes(struct tc_text *w, struct tc_slice bytes)
 {
-    tc_text_add(w, "\"");
-    for (size_t i = 0; i < bytes.len && i < BYTES_SHOWN; i++)
-        tc_text_add(w, "%02x", bytes.data[i]);
-    tc_text_add(w, bytes.len > BYTES_SHOWN ? "…\"" : "\"");
+    char digits[2 * BYTES_SHOWN + 1];
+    tc_hex_write(digits, bytes.data, tc_min(bytes.len, BYTES_SHOWN));
+    tc_text_add(w, "\"%s%s\"", digits, bytes.len > BYTES_SHOWN ? "…" : "");
 }
 
 static void put_string(struct tc_text *w, struct tc_slice text)

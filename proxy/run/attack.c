@@ -3,6 +3,7 @@
 #include "internal.h"
 
 #include "lua/host/api/script.h"
+#include "proxy/base/characters.h"
 #include "reports/out.h"
 
 #include <limits.h>
@@ -18,11 +19,10 @@ static void format_digest(const char *path, char text[static 24])
     TC_AUTO(tc_buf) whole = {0};
     uint8_t digest[32];
     snprintf(text, 24, "unreadable");
-    if (tc_out_read(*path == '/' ? "" : ".", path, TC_BUF_MAX, &whole, NULL) < 0)
+    if (tc_buf_load(&whole, path, TC_BUF_MAX, NULL) < 0)
         return;
     tc_digest_sha256((struct tc_slice){(const uint8_t *)tc_buf_get(&whole), whole.len}, digest);
-    snprintf(text, 24, "sha256 %02x%02x%02x%02x%02x%02x…", digest[0], digest[1], digest[2], digest[3], digest[4],
-             digest[5]);
+    snprintf(text, 24, "sha256 %s…", tc_hex_write((char[13]){0}, digest, 6));
 }
 
 /* Reports the new script in observations.jsonl and keeps a line for the report, because the run can no longer be

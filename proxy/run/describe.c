@@ -175,7 +175,7 @@ static int write_copy(const char *dir, const char *name, struct tc_slice bytes, 
 static int copy_protocol(const char *dir, const struct tc_protocol_files *files, struct tc_error *err)
 {
     TC_AUTO(tc_buf) text = {0};
-    int result = tc_out_read("", files->path + 1, TC_BUF_MAX, &text, err);
+    int result = tc_buf_load(&text, files->path, TC_BUF_MAX, err);
     if (result == 0)
         result = write_copy(dir, strrchr(files->path, '/') + 1, (struct tc_slice){(uint8_t *)text.data, text.len}, err);
     for (uint32_t i = 0; result == 0 && i < files->schema_count; i++)

@@ -8,7 +8,6 @@
 #include "proxy/base/nodeset.h"
 #include "proxy/protocol/protocol.h"
 
-#include <errno.h>
 #include <jansson.h>
 #include <sodium.h>
 #include <stddef.h>
@@ -255,32 +254,6 @@ static int check_cluster(const struct reader *r, json_t *root, const struct tc_c
     return 0;
 }
 
-/* Reads the whole file, NUL-terminated; the caller frees *text, also after errors. */
-static int load_text(const char *path, char **text, struct tc_error *err)
-{
-    FILE *file = fopen(path, "re");
-    *text = NULL;
-    if (!file)
-        return tc_error_set(err, errno == ENOENT ? TC_ENOT_FOUND : TC_EIO, "%s: %s", path, strerror(errno));
-    char *bytes = malloc(CONFIG_BYTES_MAX + 1);
-    size_t len = bytes ? fread(bytes, 1, CONFIG_BYTES_MAX + 1, file) : 0;
-    bool failed = ferror(file) != 0;
-    (void)fclose(file);
-    if (!bytes)
-        return tc_error_set(err, TC_EMEMORY, "%s: out of memory", path);
-    if (failed || len > CONFIG_BYTES_MAX) {
-        free(bytes);
-        return tc_error_set(err, failed ? TC_EIO : TC_EUSAGE, "%s: %s", path,
-                            failed ? "cannot be read" : "expected at most 1 MiB");
-    }
-    struct tc_slice clean = {(const uint8_t *)bytes, len};
-    const int rc = tc_clean(path, &clean, err);
-    memmove(bytes, clean.data, clean.len);
-    bytes[clean.len] = '\0';
-    *text = bytes;
-    return rc;
-}
-
 int tc_node_config_parse(const char *name, const char *text, struct tc_node_config *out, struct tc_error *err)
 {
     json_error_t why;
@@ -302,9 +275,13 @@ int tc_node_config_parse(const char *name, const char *text, struct tc_node_conf
 int tc_node_config_read(const char *path, struct tc_node_config *out, struct tc_error *err)
 {
     char *text;
-    int rc = load_text(path, &text, err);
+    size_t len;
+    int rc = tc_files_load(path, CONFIG_BYTES_MAX, &text, &len, err);
+    struct tc_slice clean = {(const uint8_t *)text, len};
     if (rc == 0)
-        rc = tc_node_config_parse(path, text, out, err);
+        rc = tc_clean(path, &clean, err);
+    if (rc == 0)
+        rc = tc_node_config_parse(path, (const char *)clean.data, out, err);
     free(text);
     return rc;
 }

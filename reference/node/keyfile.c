@@ -6,31 +6,12 @@
 #include "proxy/base/nodeset.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #define KEY_DIGITS   (2 * TC_SECRET_SEED_SIZE)
 #define KEY_FILE_MAX 256
-
-static int read_whole(int fd, char *buffer, size_t size)
-{
-    size_t used = 0;
-    while (used < size) {
-        ssize_t n = read(fd, buffer + used, size - used);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0)
-            return TC_EIO;
-        if (n == 0)
-            break;
-        used += (size_t)n;
-    }
-    return (int)used;
-}
 
 static int parse_digits(const char *path, struct tc_slice text, uint8_t seed[static TC_SECRET_SEED_SIZE],
                         struct tc_error *err)
@@ -48,17 +29,7 @@ static int parse_digits(const char *path, struct tc_slice text, uint8_t seed[sta
 int tc_key_read(const char *path, uint8_t seed[static TC_SECRET_SEED_SIZE], struct tc_error *err)
 {
     char text[KEY_FILE_MAX];
-    struct stat st;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return tc_error_set(err, TC_EKEY, "%s: cannot read the key: %s", path, strerror(errno));
-    if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)) {
-        close(fd);
-        return tc_error_set(err, TC_EKEY, "%s: cannot read the key: expected a file, found a directory or the like",
-                            path);
-    }
-    int len = read_whole(fd, text, sizeof text);
-    close(fd);
+    const ssize_t len = tc_files_read(path, text, sizeof text);
     if (len < 0)
         return tc_error_set(err, TC_EKEY, "%s: cannot read the key: %s", path, strerror(errno));
     const int rc = parse_digits(path, (struct tc_slice){(const uint8_t *)text, (size_t)len}, seed, err);

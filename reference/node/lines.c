@@ -1,6 +1,7 @@
 /* Writes JSON lines into a bounded buffer, without allocation. */
 #include "lines.h"
 
+#include "proxy/base/characters.h"
 #include "proxy/base/names.h"
 
 #include <string.h>
@@ -53,16 +54,10 @@ static void put_uint(struct writer *w, const char *key, uint64_t value)
 
 static void put_hex(struct writer *w, const char *key, const uint8_t *bytes, size_t len)
 {
-    static const char digits[] = "0123456789abcdef";
     put(w, key);
     put_char(w, '"');
-    if (w->used <= w->size && len <= (w->size - w->used) / 2) {
-        char *out = w->buffer + w->used;
-        for (size_t i = 0; i < len; i++) {
-            out[2 * i] = digits[bytes[i] >> 4];
-            out[2 * i + 1] = digits[bytes[i] & 15];
-        }
-    }
+    if (w->used < w->size && len <= (w->size - w->used - 1) / 2)
+        tc_hex_write(w->buffer + w->used, bytes, len);
     w->used += 2 * len;
     put_char(w, '"');
 }

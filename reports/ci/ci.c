@@ -146,7 +146,7 @@ static void append_summary(const struct tc_buf *text)
     FILE *file = fopen(path, "ae");
     const bool written = file && fputs(tc_buf_get(text), file) >= 0;
     if ((file && fclose(file) != 0) || !written)
-        fprintf(stderr, "turncoat: no summary of the step: %s: %s\n", path, strerror(errno));
+        fprintf(stderr, "turncoat: no summary of the job: %s: %s\n", path, strerror(errno));
 }
 
 /* A section that the log shows collapsed. The control sequences are those that GitLab's log reads. */

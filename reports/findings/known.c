@@ -48,8 +48,7 @@ bool tc_known_has(const char *id)
 int tc_known_read(const char *path, struct tc_error *err)
 {
     TC_AUTO(tc_buf) text = {0};
-    const bool is_absolute = *path == '/';
-    const int status = tc_out_read(is_absolute ? "" : ".", path + is_absolute, FILE_BYTES_MAX, &text, err);
+    const int status = tc_buf_load(&text, path, FILE_BYTES_MAX, err);
     for (char *rest = text.data; status == 0 && rest;) {
         const char *id = strsep(&rest, "\r\n");
         if (*id)

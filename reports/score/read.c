@@ -260,7 +260,7 @@ int tc_scores_parse(struct tc_scores *s, const char *name, struct tc_slice text,
 static int read_file(struct tc_scores *s, const char *path, struct tc_error *err)
 {
     TC_AUTO(tc_buf) text = {0};
-    int status = tc_out_read(*path == '/' ? "" : ".", path + (*path == '/'), TC_BUF_MAX, &text, err);
+    int status = tc_buf_load(&text, path, TC_BUF_MAX, err);
     if (status == TC_ELIMIT)
         status = tc_error_set(err, TC_EUSAGE, "%s: larger than 64 MiB; divide its runs among several files", path);
     if (status == 0)

@@ -4,9 +4,9 @@
 
 #include "proxy/base/array.h"
 #include "proxy/base/clean.h"
+#include "proxy/base/files/files.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -184,24 +184,8 @@ int tc_source_scan(struct tc_source *source, struct tc_error *err)
     return 0;
 }
 
-/* The path comes from the user, so an unreadable file is a usage error unless the disk is the cause. */
-static int classify_read_error(int reason)
+static int remove_marks(struct tc_source *source, struct tc_error *err)
 {
-    return reason == EIO || reason == EMFILE || reason == ENFILE || reason == ENOMEM ? TC_EIO : TC_EUSAGE;
-}
-
-static int read_source_text(FILE *file, struct tc_source *source, struct tc_error *err)
-{
-    size_t capacity = 0;
-    while (source->len == capacity) {
-        if (capacity >= TC_SOURCE_MAX)
-            return tc_error_set(err, TC_ELIMIT, "%s: larger than %zu bytes", source->path, TC_SOURCE_MAX);
-        if (!TC_RESERVE(source->text, capacity, source->len + 8192))
-            return tc_error_set(err, TC_EMEMORY, "%s: out of memory", source->path);
-        source->len += fread(source->text + source->len, 1, capacity - source->len, file);
-    }
-    if (ferror(file))
-        return tc_error_set(err, classify_read_error(errno), "%s: %s", source->path, strerror(errno));
     struct tc_slice clean = {(const uint8_t *)source->text, source->len};
     const int rc = tc_clean(source->path, &clean, err);
     memmove(source->text, clean.data, clean.len);
@@ -219,6 +203,7 @@ static bool is_yaml(const char *path)
 static int name_compose_file(struct tc_source *source, struct tc_error *err)
 {
     const size_t size = 4 * sizeof source->path + 64;
+    free(source->text);
     source->text = malloc(size);
     if (!source->text)
         return tc_error_set(err, TC_EMEMORY, "%s: out of memory", source->path);
@@ -234,12 +219,9 @@ int tc_source_read(const char *path, struct tc_source *source, struct tc_error *
     *source = (struct tc_source){0};
     if ((size_t)snprintf(source->path, sizeof source->path, "%s", path) >= sizeof source->path)
         return tc_error_set(err, TC_EUSAGE, "%.100s…: path longer than %zu bytes", path, sizeof source->path - 1);
-    FILE *file = fopen(path, "rb");
-    if (!file)
-        return tc_error_set(err, errno == ENOENT ? TC_ENOT_FOUND : classify_read_error(errno), "%s: %s", path,
-                            strerror(errno));
-    int rc = is_yaml(path) ? name_compose_file(source, err) : read_source_text(file, source, err);
-    fclose(file);
+    int rc = tc_files_load(path, TC_SOURCE_MAX, &source->text, &source->len, err);
+    if (rc == 0)
+        rc = is_yaml(path) ? name_compose_file(source, err) : remove_marks(source, err);
     return rc ? rc : tc_source_scan(source, err);
 }
 

@@ -1,5 +1,7 @@
 #include "files.h"
 
+#include "proxy/base/array.h"
+#include "proxy/base/order.h"
 #include "proxy/base/words.h"
 
 #include <dirent.h>
@@ -63,6 +65,43 @@ ssize_t tc_files_read_text(const char *path, char *text, size_t size)
     const ssize_t len = tc_files_read(path, text, size - 1);
     text[len > 0 ? len : 0] = '\0';
     return len;
+}
+
+/* 0, or errno. It stops once it has more than `size_max` bytes. */
+static int read_rest(int fd, size_t size_max, char **text, size_t *len)
+{
+    struct stat st;
+    size_t capacity = 0;
+    if (fstat(fd, &st) != 0)
+        return errno;
+    const size_t expected = tc_min((size_t)st.st_size, size_max);
+    for (ssize_t got = 1; got > 0 && *len <= size_max; *len += (size_t)got) {
+        if (!TC_RESERVE(*text, capacity, tc_max(expected, *len) + 4096))
+            return ENOMEM;
+        if ((got = TEMP_FAILURE_RETRY(read(fd, *text + *len, capacity - *len - 1))) < 0)
+            return errno;
+    }
+    (*text)[*len] = '\0';
+    return 0;
+}
+
+int tc_files_load(const char *path, size_t size_max, char **text, size_t *len, struct tc_error *err)
+{
+    *text = NULL;
+    *len = 0;
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    const int reason = fd < 0 ? errno : read_rest(fd, size_max, text, len);
+    tc_files_close(fd);
+    if (reason == 0 && *len <= size_max)
+        return 0;
+    free(*text);
+    *text = NULL;
+    *len = 0;
+    if (reason == 0)
+        return tc_error_set(err, TC_ELIMIT, "%s: larger than %zu bytes", path, size_max);
+    const bool is_machine = reason == EIO || reason == EMFILE || reason == ENFILE || reason == ENOMEM;
+    const int code = reason == ENOENT ? TC_ENOT_FOUND : is_machine ? TC_EIO : TC_EUSAGE;
+    return tc_error_set(err, code, "%s: %s", path, strerror(reason));
 }
 
 int tc_files_write_all(int fd, const char **bytes, size_t *len)

@@ -75,6 +75,11 @@ ssize_t tc_files_read(const char *path, void *bytes, size_t size);
 /* The same, with room for a NUL behind them. The text is empty after an error. */
 ssize_t tc_files_read_text(const char *path, char *text, size_t size);
 
+/* Reads a whole file or pipe of at most `size_max` bytes, and puts a NUL behind them. The caller frees *text, which is
+ * NULL after an error. A regular file is read into one allocation, so that no copy of a key stays in freed memory.
+ * TC_ENOT_FOUND if there is no such file, and TC_ELIMIT. */
+int tc_files_load(const char *path, size_t size_max, char **text, size_t *len, struct tc_error *err);
+
 /* Writes all bytes. 0, or errno; `bytes` and `len` are then the part that was not written. */
 int tc_files_write_all(int fd, const char **bytes, size_t *len);
 

@@ -22,8 +22,7 @@ static struct tc_slice read_file(const struct tc_run_nodes *nodes, uint16_t node
     char path[TC_PATH_MAX];
     tc_resolve_path(nodes->scenario->cluster.path, name, path, TC_PATH_MAX);
     const char *here = tc_running_map(node, name, path);
-    if (!name[0] || !here[0] ||
-        tc_out_read(here[0] == '/' ? "" : ".", here + (here[0] == '/'), FILE_MAX, text, NULL) != 0)
+    if (!name[0] || !here[0] || tc_buf_load(text, here, FILE_MAX, NULL) != 0)
         return (struct tc_slice){NULL, 0};
     return (struct tc_slice){(const uint8_t *)text->data, text->len};
 }

@@ -2,7 +2,9 @@
 #include "checks.h"
 
 #include "oracles/facts/unread.h"
+#include "proxy/base/characters.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/base/order.h"
 #include "proxy/base/random.h"
 #include "proxy/nodes/attach/identities.h"
 
@@ -208,8 +210,7 @@ static bool is_stalled(const struct tc_run_checks *checks, const struct tc_proto
     if ((!has_functions && !has_no_frames) || !checks->session->engine ||
         !tc_engine_oldest_partial(checks->session->engine, &held) || now_ns < held.since_ns + STALLED_NS)
         return false;
-    for (size_t i = 0; i < held.bytes.len && i < SHOWN_BYTES; i++)
-        snprintf(shown + 2 * i, 3, "%02x", held.bytes.data[i]);
+    tc_hex_write(shown, held.bytes.data, tc_min(held.bytes.len, SHOWN_BYTES));
     snprintf(text, TC_UNREAD_SIZE,
              "%s no end of a message in %zu bytes (%s%s) of replica %u, which have not "
              "reached replica %u since %.1f s",

@@ -7,6 +7,7 @@
  * left out. */
 #include "injectors/process/paths.h"
 #include "internal.h"
+#include "proxy/base/characters.h"
 #include "proxy/base/files/files.h"
 
 #include <archive.h>
@@ -288,8 +289,7 @@ static int check_digest(EVP_MD_CTX *hash, const char *digest, struct tc_error *e
     uint8_t bytes[EVP_MAX_MD_SIZE] = {0};
     char found[TC_IMAGE_DIGEST_SIZE];
     EVP_DigestFinal_ex(hash, bytes, NULL);
-    for (size_t i = 0; i < sizeof found / 2; i++)
-        snprintf(found + 2 * i, 3, "%02x", bytes[i]);
+    tc_hex_write(found, bytes, sizeof found / 2);
     if (strcmp(found, digest) != 0)
         return tc_error_set(err, TC_EUSAGE, "it is damaged: expected the digest %.12s…, found %.12s…", digest, found);
     return 0;

@@ -2,6 +2,7 @@
  * 'turncoat help protocol file' says which claims stay open after each failure. */
 #include "parts.h"
 #include "proxy/base/characters.h"
+#include "proxy/base/order.h"
 
 #include <stdio.h>
 
@@ -30,8 +31,9 @@ static void show_bytes(struct tc_slice bytes, char *out, size_t size)
                 *at = ' ';
         return;
     }
-    for (size_t i = 0; i < bytes.len && i < SHOWN_BYTES; i++)
-        snprintf(out + 2 * i, size - 2 * i, "%02x%s", bytes.data[i], i + 1 < bytes.len ? "…" : "");
+    char digits[2 * SHOWN_BYTES + 1];
+    tc_hex_write(digits, bytes.data, tc_min(bytes.len, SHOWN_BYTES));
+    snprintf(out, size, "%s%s", digits, bytes.len > SHOWN_BYTES ? "…" : "");
 }
 
 int tc_described_fail(struct tc_described *p, bool is_forged, struct tc_slice bytes, const char *part, const char *why)

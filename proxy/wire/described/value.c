@@ -4,23 +4,13 @@
 #include "proxy/protocol/crypto.h"
 #include "proxy/protocol/fields.h"
 
+#include <nettle/base64.h>
 #include <sodium.h>
 #include <string.h>
 
 #define KEPT_MAX 64 /* bytes of the longest digest whose beginning is kept in its value */
 
 enum form { FORM_PLAIN, FORM_HEX, FORM_BASE64 };
-
-static int read_base64(uint8_t c)
-{
-    if (c >= 'A' && c <= 'Z')
-        return c - 'A';
-    if (c >= 'a' && c <= 'z')
-        return c - 'a' + 26;
-    if (c >= '0' && c <= '9')
-        return c - '0' + 52;
-    return c == '+' || c == '-' ? 62 : c == '/' || c == '_' ? 63 : -1;
-}
 
 /* Without padding, a word of another length could be taken for base64. */
 static bool is_usual_size(size_t size)
@@ -34,57 +24,43 @@ static struct tc_slice skip_0x(struct tc_slice text)
     return has_0x ? (struct tc_slice){text.data + 2, text.len - 2} : text;
 }
 
-static bool is_hex(struct tc_slice text)
+static bool has_any(struct tc_slice text, const char *characters)
 {
-    text = skip_0x(text);
-    for (size_t i = 0; i < text.len; i++)
-        if (tc_hex_digit(text.data[i]) < 0 || i == 2 * (size_t)TC_DIGEST_MAX)
-            return false;
-    return text.len % 2 == 0 && text.len / 2 >= TC_LISTED_MIN;
+    for (; *characters && text.len > 0; characters++)
+        if (memchr(text.data, *characters, text.len))
+            return true;
+    return false;
 }
 
-/* The number of bytes that base64 text stands for; 0: it is none. Bits that are left over must be 0, or two texts would
- * be one value. */
-static size_t count_base64(struct tc_slice text)
+/* These two return the size of the digest that the text stands for, or 0 if it is none. */
+static size_t read_hex_digest(struct tc_slice text, uint8_t out[static TC_DIGEST_MAX])
+{
+    const struct tc_slice digits = skip_0x(text);
+    const size_t size = digits.len / 2;
+    const bool has_size = digits.len % 2 == 0 && size >= TC_LISTED_MIN && size <= TC_DIGEST_MAX;
+    return has_size && tc_hex_read(digits.data, out, size) ? size : 0;
+}
+
+/* libsodium refuses bits that are left over, with which two texts would be one value. */
+static size_t read_base64_digest(struct tc_slice text, uint8_t out[static TC_DIGEST_MAX])
 {
     size_t len = text.len;
     while (len > 0 && text.data[len - 1] == '=')
         len--;
-    for (size_t i = 0; i < len; i++)
-        if (read_base64(text.data[i]) < 0)
-            return 0;
     const size_t size = len * 3 / 4;
     const bool is_padded = len < text.len && text.len % 4 == 0 && size >= TC_LISTED_MIN && size <= TC_DIGEST_MAX;
-    if ((!is_usual_size(size) && !is_padded) || text.len - len > 2 || len % 4 == 1)
+    if ((!is_usual_size(size) && !is_padded) || text.len - len > 2)
         return 0;
-    return (unsigned)read_base64(text.data[len - 1]) % (1u << (len * 6 % 8)) == 0 ? size : 0;
+    const int variant =
+        has_any(text, "-_") ? sodium_base64_VARIANT_URLSAFE_NO_PADDING : sodium_base64_VARIANT_ORIGINAL_NO_PADDING;
+    return sodium_base642bin(out, TC_DIGEST_MAX, (const char *)text.data, len, NULL, NULL, NULL, variant) == 0 ? size
+                                                                                                               : 0;
 }
 
 static enum form find_form(struct tc_slice bytes)
 {
-    return is_hex(bytes) ? FORM_HEX : count_base64(bytes) > 0 ? FORM_BASE64 : FORM_PLAIN;
-}
-
-/* The first bytes, `size` at most, of base64 text. */
-static size_t decode_base64(struct tc_slice text, uint8_t *out, size_t size)
-{
-    uint32_t bits = 0, have = 0;
-    size_t made = 0;
-    for (size_t i = 0; i < text.len && made < size && text.data[i] != '='; i++) {
-        bits = bits << 6 | (uint32_t)read_base64(text.data[i]);
-        have += 6;
-        if (have >= 8) {
-            have -= 8;
-            out[made++] = (uint8_t)(bits >> have);
-        }
-    }
-    return made;
-}
-
-static size_t decode_hex(struct tc_slice text, uint8_t *out, size_t size)
-{
-    const size_t count = text.len / 2 < size ? text.len / 2 : size;
-    return tc_hex_read(text.data, out, count) ? count : 0;
+    uint8_t digest[TC_DIGEST_MAX];
+    return read_hex_digest(bytes, digest) ? FORM_HEX : read_base64_digest(bytes, digest) ? FORM_BASE64 : FORM_PLAIN;
 }
 
 /* Whether it could be UTF-8 without control characters other than white space. */
@@ -101,10 +77,10 @@ static bool is_text(struct tc_slice bytes)
 
 struct tc_slice tc_value_digest(struct tc_slice bytes, uint8_t buffer[static TC_DIGEST_MAX])
 {
-    const enum form form = find_form(bytes);
-    if (form == FORM_HEX)
-        return (struct tc_slice){buffer, decode_hex(skip_0x(bytes), buffer, TC_DIGEST_MAX)};
-    return form == FORM_BASE64 ? (struct tc_slice){buffer, decode_base64(bytes, buffer, TC_DIGEST_MAX)} : bytes;
+    size_t size = read_hex_digest(bytes, buffer);
+    if (size == 0)
+        size = read_base64_digest(bytes, buffer);
+    return size > 0 ? (struct tc_slice){buffer, size} : bytes;
 }
 
 void tc_value_read_bytes(struct tc_slice bytes, struct tc_value *out)
@@ -162,14 +138,6 @@ bool tc_number_read(const struct tc_field_value *field, uint64_t *out)
     return field->type == TC_FIELD_INT || field->type == TC_FIELD_UINT;
 }
 
-static bool has_any(struct tc_slice text, const char *characters)
-{
-    for (; text.len > 0 && *characters; characters++)
-        if (memchr(text.data, *characters, text.len))
-            return true;
-    return false;
-}
-
 /* Text without padding is taken to have the alphabet for URLs, unless it shows the other one. */
 static int choose_base64(struct tc_slice present)
 {
@@ -214,21 +182,28 @@ int tc_text_encode(struct tc_slice bytes, bool in_hex, struct tc_arena *arena, s
     return tc_text_encode_like(bytes, in_hex, (struct tc_slice){NULL, 0}, arena, text);
 }
 
-static bool is_text_of_bytes(struct tc_slice text, bool in_hex)
+/* Like the decoders of most replicas, it ignores the bits that are left over. Nettle would skip blanks too. */
+static bool decode_base64(struct tc_slice text, uint8_t *out, size_t *len)
 {
-    for (size_t i = 0; i < text.len; i++)
-        if (in_hex ? tc_hex_digit(text.data[i]) < 0 : read_base64(text.data[i]) < 0 && text.data[i] != '=')
-            return false;
-    return !in_hex || text.len % 2 == 0;
+    struct base64_decode_ctx state;
+    while (text.len > 0 && text.data[text.len - 1] == '=')
+        text.len--;
+    if (has_any(text, "-_"))
+        base64url_decode_init(&state);
+    else
+        base64_decode_init(&state);
+    return !has_any(text, " \t\n\v\f\r") && base64_decode_update(&state, len, out, text.len, (const char *)text.data);
 }
 
 int tc_text_decode(struct tc_slice text, bool in_hex, struct tc_arena *arena, struct tc_slice *bytes)
 {
     uint8_t *out = tc_arena_alloc(arena, text.len + 1);
-    if (in_hex)
-        text = skip_0x(text);
-    if (!out || !is_text_of_bytes(text, in_hex))
-        return out ? TC_EMALFORMED : TC_ELIMIT;
-    *bytes = (struct tc_slice){out, in_hex ? decode_hex(text, out, text.len) : decode_base64(text, out, text.len)};
+    const struct tc_slice digits = skip_0x(text);
+    size_t len = digits.len / 2;
+    if (!out)
+        return TC_ELIMIT;
+    if (in_hex ? digits.len % 2 != 0 || !tc_hex_read(digits.data, out, len) : !decode_base64(text, out, &len))
+        return TC_EMALFORMED;
+    *bytes = (struct tc_slice){out, len};
     return 0;
 }

@@ -4,6 +4,7 @@
 #include "msgpack_codec.h"
 #include "numeral.h"
 #include "proxy/base/bytes.h"
+#include "proxy/base/characters.h"
 #include "tree.h"
 
 #include <inttypes.h>
@@ -158,8 +159,8 @@ static bool scan_key(struct tc_scanner *s, unsigned depth, bool is_kept, struct 
         snprintf(name, size, "%" PRId64, (int64_t)key.number);
     else if (is_number)
         snprintf(name, size, "%" PRIu64, key.number);
-    for (size_t i = 0; is_bytes && i < content.len; i++)
-        snprintf(name + 2 * i, 3, "%02x", content.data[i]);
+    else if (is_bytes)
+        tc_hex_write(name, content.data, content.len);
     member->name = name;
     return true;
 }

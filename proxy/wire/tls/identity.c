@@ -1,9 +1,9 @@
 /* Reads a node's certificate and key, and checks them before the run: a mistake would otherwise show as handshakes that
  * fail. */
 #include "internal.h"
+#include "proxy/base/files/files.h"
 #include "proxy/wire/keys/bundle.h"
 
-#include <errno.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/provider.h>
@@ -32,18 +32,12 @@ static int read_bundle(const char *path, const char *password, bool needs_secret
                        struct tc_error *err)
 {
     *out = (struct tc_bundle){0};
-    FILE *file = fopen(path, "re");
-    if (!file)
-        return tc_error_set(err, TC_EUSAGE, "%s: %s", path, strerror(errno));
-    uint8_t *data = malloc(FILE_MAX + 1);
-    setvbuf(file, NULL, _IONBF, 0); /* stdio's buffer would keep a key */
-    const size_t size = data ? fread(data, 1, FILE_MAX + 1, file) : 0;
-    const int result = !data          ? tc_error_set(err, TC_EMEMORY, "no memory for it")
-                       : ferror(file) ? tc_error_set(err, TC_EUSAGE, "%s", strerror(errno))
-                       : size > FILE_MAX
-                           ? tc_error_set(err, TC_EUSAGE, "expected at most a megabyte")
-                           : tc_bundle_read((struct tc_slice){data, size}, password, needs_secret, out, err);
-    fclose(file);
+    char *data;
+    size_t size;
+    int result = tc_files_load(path, FILE_MAX, &data, &size, err);
+    if (result < 0)
+        return result;
+    result = tc_bundle_read((struct tc_slice){(uint8_t *)data, size}, password, needs_secret, out, err);
     OPENSSL_cleanse(data, size);
     free(data);
     if (result)

@@ -314,7 +314,7 @@ int tc_map_read(const char *path, const char *protocol, uint32_t n, json_t **cel
     *cells = NULL;
     if (strlen(path) >= PATH_BYTES_MAX)
         return tc_error_set(err, TC_EUSAGE, "the path of the map is longer than %d bytes", PATH_BYTES_MAX - 1);
-    int rc = tc_out_read(*path == '/' ? "" : ".", path + (*path == '/'), TC_MAP_BYTES_MAX, &file, &why);
+    int rc = tc_buf_load(&file, path, TC_MAP_BYTES_MAX, &why);
     if (rc == 0)
         rc = parse_map(&reader, &file);
     else if (rc == TC_ELIMIT || rc == TC_EIO)

@@ -1,6 +1,7 @@
 /* The runs of the map, in their worker: writes each plan as an attack, and reads the tables that it reports. */
 #include "map.h"
 
+#include "proxy/base/characters.h"
 #include "proxy/base/random.h"
 #include "proxy/base/shell.h"
 #include "reports/out.h"
@@ -90,7 +91,7 @@ static void name_attack(const json_t *item, char name[static TC_PATH_MAX])
                   tc_json_string(item, "field"), tc_json_string(item, "variant"));
     crypto_hash_sha256(hash, (const uint8_t *)tc_buf_get(&whole), whole.len);
     tc_out_safe_name(tc_buf_get(&whole), safe, sizeof safe);
-    snprintf(name, TC_PATH_MAX, "attacks/%s-%02x%02x%02x%02x.lua", safe, hash[0], hash[1], hash[2], hash[3]);
+    snprintf(name, TC_PATH_MAX, "attacks/%s-%s.lua", safe, tc_hex_write((char[9]){0}, hash, 4));
 }
 
 /* As write_plan, for the attack that repeats a cell or a finding. Sets the item's `attack` and `attack_command`. The

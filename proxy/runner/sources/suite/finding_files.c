@@ -198,7 +198,7 @@ int tc_finding_insert(const struct tc_source *source, size_t at, const char *add
                       struct tc_error *err)
 {
     TC_AUTO(tc_buf) text = {0};
-    if (tc_out_read(*source->path == '/' ? "" : ".", source->path, TC_SOURCE_MAX, old, err) < 0)
+    if (tc_buf_load(old, source->path, TC_SOURCE_MAX, err) < 0)
         return err->code;
     const char *start = memmem(tc_buf_get(old), old->len, source->text, source->len); /* behind a byte order mark */
     if (!start)
