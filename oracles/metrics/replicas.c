@@ -7,6 +7,8 @@
 #include "oracles/facts/pace.h"
 #include "proxy/protocol/transactions.h"
 
+#include <assert.h>
+
 #define LATE_NS     UINT64_C(1000000000) /* a replica lags if it lacks a decision that is so old, */
 #define LATE_MIN    3                    /* and so many sequence numbers */
 #define CHRONIC_MIN 10                   /* quorums in a row without a replica's vote that predate an attack */
@@ -45,6 +47,7 @@ static void record_faults(struct tc_metrics *m, const struct tc_faults *faults)
     const struct tc_nodeset before = r->disturbed;
     r->faults = *faults;
     r->disturbed = (struct tc_nodeset){0};
+    assert(m->n <= TC_REPLICAS_MAX);
     for (uint32_t node = 0; node < m->n; node++) {
         const bool is_hit = tc_nodeset_has(&faults->liveness, node) || tc_nodeset_has(&faults->missing, node);
         if (!is_hit && !touches_all)
