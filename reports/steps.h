@@ -1,4 +1,4 @@
-/* The steps of an attack's script, and what the script never executed. reference/manual/formats.md specifies both
+/* The steps of an attack's script, and what the script never executed. reference/manual/keys/result.md specifies both
  * members of result.json. Every function accepts NULL and edited results, and every returned value is borrowed unless
  * its comment says otherwise. Appended texts are one line, and are not escaped for markup. */
 #ifndef TC_REPORT_STEPS_H

@@ -1,4 +1,4 @@
-/* Finds the cause of a crash and its signature (reference/manual/formats.md). */
+/* Finds the cause of a crash and its signature (reference/manual/keys/result.md). */
 #include "cause.h"
 
 #include "log_line.h"

@@ -1,6 +1,6 @@
 /* The identity of a finding: words that are equal for two reports of one bug, also in different runs and builds.
  *
- * Users commit identities, so their forms must not change. reference/manual/formats.md lists them. */
+ * Users commit identities, so their forms must not change. reference/manual/keys/result.md lists them. */
 #ifndef TC_FACTS_IDENTITY_H
 #define TC_FACTS_IDENTITY_H
 

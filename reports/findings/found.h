@@ -1,7 +1,7 @@
 /* The findings of a run, a probe, a hunt or a gate, with one entry for each cause. Every report shows this list.
  *
  * An oracle may report one bug in many runs, and about different replicas. All those reports have the same identity,
- * so they become one entry. reference/manual/formats.md explains how identities are made. */
+ * so they become one entry. reference/manual/keys/result.md explains how identities are made. */
 #ifndef TC_FOUND_H
 #define TC_FOUND_H
 

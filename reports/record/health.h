@@ -1,4 +1,4 @@
-/* The member `health` of result.json (reference/manual/formats.md). */
+/* The member `health` of result.json (reference/manual/keys/result.md). */
 #ifndef TC_RECORD_HEALTH_H
 #define TC_RECORD_HEALTH_H
 

@@ -1,4 +1,4 @@
-/* The member `unread` of result.json, which reference/manual/formats.md describes. */
+/* The member `unread` of result.json, which reference/manual/keys/result.md describes. */
 #ifndef TC_RECORD_UNREAD_H
 #define TC_RECORD_UNREAD_H
 

@@ -1,6 +1,6 @@
-/* The points of a sweep's result. Beside the keys in reference/manual/formats.md, the report reads `sentence`, `error`,
- * `seeds`, `variables`, `measures`, `plots` and `bisect`, `fails` of a point, and of a run `verdict`, `fails`, `exit`,
- * `seed`, `text`, `repeat`, `measures`, `trials` and `run` (the number of its directory, if that is kept). */
+/* The points of a sweep's result. Beside the keys in reference/manual/keys/result.md, the report reads `sentence`,
+ * `error`, `seeds`, `variables`, `measures`, `plots` and `bisect`, `fails` of a point, and of a run `verdict`, `fails`,
+ * `exit`, `seed`, `text`, `repeat`, `measures`, `trials` and `run` (the number of its directory, if that is kept). */
 #ifndef TC_RESULT_POINTS_H
 #define TC_RESULT_POINTS_H
 

@@ -1,4 +1,4 @@
-/* The result of `turncoat probe`, with the keys of reference/manual/formats.md. An *item* is a member of one of its
+/* The result of `turncoat probe`, with the keys of reference/manual/keys/result.md. An *item* is a member of one of its
  * lists. No text is escaped. */
 #ifndef TC_RESULT_PROBE_H
 #define TC_RESULT_PROBE_H

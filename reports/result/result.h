@@ -1,5 +1,5 @@
 /* The report of a gate, a probe, a hunt or a sweep. It is a function of the command's result.json and of `dir`, the
- * directory of that file. A result is borrowed, and may have been edited. reference/manual/formats.md has the keys.
+ * directory of that file. A result is borrowed, and may have been edited. reference/manual/keys/result.md has the keys.
  *
  * The key `gate`, `questions`, `hunt` or `points` tells the command. Any of the four results may have:
  *

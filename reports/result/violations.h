@@ -1,4 +1,4 @@
-/* What the report reads of a hunt's result, beside the keys in result.h and in reference/manual/formats.md. A count
+/* What the report reads of a hunt's result, beside the keys in result.h and in reference/manual/keys/result.md. A count
  * that is missing is 0. A *pair* is a list [k, n] for "k of n", and a *first* has `runs`, `first_run`, `first_seconds`.
  *
  *   complete, interrupted, error, unconfirmed   how it ended; `unconfirmed` is a finding that rests on such a line

@@ -1,5 +1,5 @@
 /* The description of a halt: which replicas wait, and of each its state, what it last sent, and what it lacks.
- * reference/manual/formats.md defines these parts and their limits. */
+ * reference/manual/keys/result.md defines these parts and their limits. */
 #include "lacks.h"
 
 #include <stdlib.h>

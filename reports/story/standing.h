@@ -16,8 +16,8 @@ void tc_standing_free(struct tc_standing *s);
 /* Takes every observation of the run, in order. */
 void tc_standing_observe(struct tc_standing *s, const struct tc_observation *observation);
 
-/* The member `halt` of result.json (reference/manual/formats.md) for this moment, or that of a later observation, as a
- * new reference. NULL: every correct replica has executed within the last second, or out of memory. */
+/* The member `halt` of result.json (reference/manual/keys/result.md) for this moment, or that of a later observation,
+ * as a new reference. NULL: every correct replica has executed within the last second, or out of memory. */
 json_t *tc_standing_describe(struct tc_standing *s, uint64_t now_ns);
 
 /* When a replica that waited at the latest description executed again; TC_NEVER_NS: none has. */

@@ -1,4 +1,4 @@
-/* Chooses the lines of the story. reference/manual/formats.md lists their roles and limits. */
+/* Chooses the lines of the story. reference/manual/keys/result.md lists their roles and limits. */
 #include "story.h"
 
 #include "disk.h"
@@ -257,7 +257,7 @@ json_t *tc_story_make(const char *dir, const json_t *result, const json_t *lanes
 
 const char *tc_story_label(const json_t *line)
 {
-    static const char *const labels[][2] = {{"fault", "fault"}, {"step", "sent"},    {"wrong", "wrong step"},
+    static const char *const labels[][2] = {{"fault", "fault"}, {"step", "sent"},    {"wrong", "mistake"},
                                             {"stall", "stall"}, {"outcome", "then"}, {"missed", "missed"}};
     for (size_t i = 0; i < sizeof labels / sizeof *labels; i++)
         if (tc_json_is(line, "role", labels[i][0]))

@@ -1,5 +1,5 @@
 /* The story of a run that did not hold, in a few lines: the faults, the first wrong step or the missed thresholds, and
- * what came of it. reference/manual/formats.md describes the members `story` and `halt` of result.json. */
+ * what came of it. reference/manual/keys/result.md describes the members `story` and `halt` of result.json. */
 #ifndef TC_STORY_H
 #define TC_STORY_H
 

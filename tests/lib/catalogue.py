@@ -292,6 +292,9 @@ def schemes() -> Blocks:
 def library() -> Blocks:
     for kind in ("protocols", "models", "suites", "bugs"):
         yield from (f"## {kind.title()}", definitions(list_kind(kind).items()))
+        for of, name, text, _ in read_table("proxy/commands/cli/catalogue.def", "TC_ENTRY"):
+            if of + "s" == kind:
+                yield from (f"### {name}", paragraphs(text))
 
 
 def families() -> Blocks:
@@ -306,8 +309,8 @@ def families() -> Blocks:
             yield from (f"### The oracle {oracle}", prose(sentence(text)), *advise(oracle, ""), *advise(oracle, "####"))
 
 
-def glossary() -> Blocks:
-    path = "proxy/commands/cli/word.def"
+def words(table: str) -> Blocks:
+    path = f"proxy/commands/cli/{table}.def"
     rows = iter(read_table(path, "TC_WORD"))
     for heading in re.findall(r"^(?:/\* ---- (.*) ---- \*/|TC_WORD)", Path(path).read_text(), re.M):
         if heading:
@@ -342,7 +345,8 @@ def keys(scopes: dict[str, str]) -> Blocks:
 
 def main() -> int:
     pages = {f"keys/{name}": keys(scopes) for name, scopes in KEYS.items()} | {"keys/commands": commands()}
-    for make in (strategies, rules, excuses, metrics, notes, windows, schemes, library, families, oracles, probes, attacks, glossary):
+    pages |= {"keys/result": words("result"), "catalogue/glossary": words("word")}
+    for make in (strategies, rules, excuses, metrics, notes, windows, schemes, library, families, oracles, probes, attacks):
         pages[f"catalogue/{make.__name__}"] = make()
     for name, blocks in pages.items():
         path = MANUAL / f"{name}.md"

@@ -391,6 +391,7 @@ int tc_command_help(const struct tc_arguments *a, struct tc_error *err)
     query.found |= print_strategy(query.name);
     query.found |= print_entry("fault", query.name, "fault");
     query.found |= print_family(tc_command_lua_dir(a), query.name);
+    query.found |= print_entry("protocol", query.name, "checks");
     struct tc_error mistake = {0};
     query.found |= tc_help_protocol(tc_command_lua_dir(a), query.name, &mistake) == 0;
     query.found |= tc_help_api(query.name);

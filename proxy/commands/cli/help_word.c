@@ -1,4 +1,4 @@
-/* turncoat help inconclusive: the words of verdicts and reports, from word.def and rule.def. */
+/* turncoat help inconclusive: the words of verdicts and reports, from word.def, rule.def and result.def. */
 #include "command.h"
 #include "manual.h"
 
@@ -12,6 +12,7 @@ static const struct {
 #define TC_WORD(names, text, see) {names, text, see},
 #define TC_RULE(protocol, names, text, source)                                                                         \
     TC_WORD(names, "A rule of " protocol ". " text " (" source ")", "catalogue/rules.md")
+#include "result.def"
 #include "rule.def"
 #include "word.def"
 };

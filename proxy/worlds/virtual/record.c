@@ -1,5 +1,5 @@
 /* Fills the run's struct tc_virtual, which becomes the member `virtual` of decisions.jsonl and result.json.
- * reference/manual/formats.md lists its contents, and 'turncoat help virtual' why a run may not repeat. */
+ * reference/manual/keys/result.md lists its contents, and 'turncoat help virtual' why a run may not repeat. */
 #include "internal.h"
 #include "proc_files.h"
 #include "proxy/base/files/files.h"

@@ -1,6 +1,6 @@
 /* The source of a sweep. A test is one point with one seed: a single run, or a bisection, in which each run follows
  * from the one before. Its spec has the `words` that all runs share, the `sets` of each point, and the `result` with
- * points that have no runs yet. reference/manual/formats.md describes the sweep's directory. */
+ * points that have no runs yet. reference/manual/keys/result.md describes the sweep's directory. */
 #include "sweep.h"
 #include "verdict.h"
 
