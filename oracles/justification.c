@@ -351,7 +351,7 @@ static void describe_unexplained(const struct tc_oracle *o, uint64_t count, stru
     struct tc_text unread = tc_text_begin(traffic, sizeof traffic);
     result->status = TC_NOT_JUDGED;
     result->has_failed = tc_unread_describe(o->env->unread, &unread);
-    tc_text_add(t, "the messages that were read do not explain %s step%s of correct replicas, ",
+    tc_text_add(t, "the messages that were read do not explain %s protocol step%s of correct replicas, ",
                 tc_say_number(count).text, count == 1 ? "" : "s");
     if (result->has_failed) {
         tc_text_add(t, "and turncoat could not read %s; ", traffic);

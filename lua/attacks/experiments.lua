@@ -82,7 +82,7 @@ local function run(c, a)
   end
   premise_open(
     c,
-    "no state came about in which a step could be disturbed. %s",
+    "no scene came about in which a protocol step could be disturbed. %s",
     (a.state ~= "" or a.only ~= "" or a.without ~= "")
         and "The experiments that `state`, `only` and `without` select may not apply to this protocol or size"
       or "Experiments need proposals and `decided`"
@@ -114,16 +114,16 @@ local function report(c, a)
 end
 
 return attack "experiments" {
-  summary = "Drives the cluster into one state after another, and disturbs one step of each: by a lie of one traitor, "
+  summary = "Drives the cluster into one scene after another, and disturbs one protocol step of each: by a lie of one traitor, "
     .. "a cut or a restart. Every correct replica must then decide again.",
   source = "Winter et al., Randomized Testing of Byzantine Fault Tolerant Algorithms (ByzzFuzz), OOPSLA'23",
   tags = { "safety", "liveness", "equivocation", "network", "walk", "survey" },
   kinds = "all",
   args = Tries.add_args {
     cover = { "pairs", "pairs: enough experiments for the pairs that the manual lists. all: each combination" },
-    state = { "", "the only states to stage, such as lost, with commas between them" },
+    state = { "", "the only scenes to stage, such as lost, with commas between them" },
     only = { "", "the only disturbances or moments, or the beginnings of their names, in the same form; or none" },
-    without = { "", "the states, disturbances or moments to leave out, in the same form" },
+    without = { "", "the scenes, disturbances or moments to leave out, in the same form" },
     double_votes = { true, "the traitor may sign a second vote. Say false if the application cannot bear that" },
   },
   expect = { safety = true, liveness = true },

@@ -6,7 +6,7 @@ return attack "hidden-bundle" {
   tags     = { "safety", "network" },
   kinds    = "all",
   needs    = { "family committees" },
-  args     = { phase = { "cert", "the voting step whose votes decide a round" } },
+  args     = { phase = { "cert", "the voting phase whose votes decide a round" } },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  certified-value  the second period certifies the value of the first",
 

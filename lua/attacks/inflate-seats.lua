@@ -6,9 +6,9 @@ return attack "inflate-seats" {
   kinds    = { "vote" },
   needs    = { "family committees" },
   args     = {
-    phase = { "cert", "the voting step of the false vote" },
+    phase = { "cert", "the voting phase of the false vote" },
     seats = { 5000, "the number of seats that the vote claims", min = 1 },
-    late  = { 0.002, "the delay of the other replicas' votes to the victim in this step, in seconds", min = 0 },
+    late  = { 0.002, "the delay of the other replicas' votes to the victim in this phase, in seconds", min = 0 },
   },
   traitors = function(c) return { c:traitor(c.n - 1) } end,
   expect   = { safety = true, liveness = true, evidence = true },

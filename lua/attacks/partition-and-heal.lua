@@ -51,7 +51,7 @@ return attack "partition-and-heal" {
     share  = { 1/2, "share of the replicas on one side, 0 to 1", min = 0, max = 1 },
     cut    = { 0.8, "seconds that a partition lasts", min = 0, timers = 1.6 },
     healed = { 1.2, "seconds between two partitions", min = 0, timers = 2.4 },
-    at_steps = { true, "in virtual time, then cut half of the replicas off at each step of a decision and of a view change" },
+    at_steps = { true, "in virtual time, then cut half of the replicas off at each protocol step of a decision and of a view change" },
   },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  bounded recovery  first decision 0.6 s after the last partition healed",

@@ -17,12 +17,12 @@ return attack "train-timer" {
   kinds    = { "propose", "new_view?" },
   args     = {
     start = { 0.002, "the first delay, in seconds", min = 0.0001, max = 86400 },
-    step  = { 0.05, "the share by which the delay grows with each step", min = 0, max = 100 },
+    step  = { 0.05, "the share by which the delay grows each time", min = 0, max = 100 },
     most  = { 1.0, "the delay at which the attack ends, in seconds", min = 0.0001, max = 86400 },
   },
   traitors = function(c) return { c:traitor(c:leader(c.view)) } end,
   expect   = { safety = true, liveness = true },
-  verdict  = "holds  agreement  a proposal of replica 0 was decided with a delay of 0.078 s, after 75 steps",
+  verdict  = "holds  agreement  a proposal of replica 0 was decided with a delay of 0.078 s, after 75 increases",
 
   on_start = function(c, a)
     c.state.delay, c.state.steps = math.min(a.start, a.most), 0
@@ -60,7 +60,7 @@ return attack "train-timer" {
 
   on_end = function(c)
     local good, traitor = c.state.good, c.traitors[1]
-    local reached = good and ("a proposal of replica %d was decided with a delay of %.3f s, after %d steps")
+    local reached = good and ("a proposal of replica %d was decided with a delay of %.3f s, after %d increases")
       :format(traitor, good.delay, good.steps) or ("no delayed proposal of replica %d was decided"):format(traitor)
     c:note(reached .. "; " .. (c.state.ending or "the attack ended before a view change"))
   end,

@@ -102,7 +102,7 @@ local moments = {
   { name = "after", text = "just after the genuine message", deliver = send_after },
   {
     name = "brink",
-    text = "while its receiver is one message short of a step",
+    text = "while its receiver is one message short of a protocol step",
     prepare = brink.hold_for_lies,
     deliver = send_after,
   },

@@ -375,7 +375,7 @@ function Stage:route(m, step)
     self.source_count = 1
     cell.incident.begin(self, m)
   end
-  if is_lost then return self.c.retransmits and drop "the state loses it" or hold(LATE, "the state delays it") end
+  if is_lost then return self.c.retransmits and drop "the scene loses it" or hold(LATE, "the scene delays it") end
   return verdict or self:support_rival(m) or self:apply_rules(m)
 end
 

@@ -58,7 +58,7 @@ local function ask_about_rules(model, findings)
     evidence = table.concat(lists.map(findings, describe_finding), ". "),
     question = has_quorum and "Is this a bug of your program, or does it have other members or another quorum?" or nil,
     answer = ("If it is a bug, fix your program. Otherwise %s. "):format(remedy)
-      .. "If your protocol allows the step, "
+      .. "If your protocol allows this, "
       .. offer_rules(model, changes),
     needs_code = true,
   })

@@ -10,7 +10,7 @@ local RUNS_MAX = 3 -- a stage may leave the cluster stuck, and the next one then
 local PATIENCE = 65 -- seconds for the replacement of a leader
 local CHANGES = lists.set { "view_change", "new_view" }
 local SHOWN = {
-  { "votes", "withheld votes held back the next step" },
+  { "votes", "withheld votes held back the next protocol step" },
   { "certificates", "a certificate sufficed alone" },
   { "views", "the view rose with a new leader" },
 }

@@ -33,7 +33,7 @@ function round_trips.check_described(model)
   local wrapped = refused[1].m and refused[1].m._undecoded -- as the libraries forward it on a link
   local bytes = wrapped and from_base64(wrapped) or refused[1].bytes
   local answer, why = wires.ask_adapter("decode", bytes, refused[1])
-  why = why or answer and answer.reason or "it returns no step"
+  why = why or answer and answer.reason or "it returns no Step"
   local format =
     "`describe` fails on %d of %d messages, such as this one: %s. A message without a role has the kind other"
   round_trips.blame(model.project.facts, format:format(#refused, model.message_count, why), { bytes })
@@ -124,7 +124,7 @@ local function check_inverse(trip)
     at = at + 1
   end
   local function quote(text) return ("%d bytes with '%s'"):format(#text, hex(text:sub(at, at + BYTES_SHOWN - 1))) end
-  local format = "the step lacks a part of the message: it had %s at offset %d, and `build` makes %s. "
+  local format = "the Step lacks a part of the message: it had %s at offset %d, and `build` makes %s. "
     .. "Keep that part in `fields`. If both mean the same, add canonical = false to the protocol file"
   fail(trip, format, quote(original), at - 1, quote(bytes))
 end
@@ -157,7 +157,7 @@ end
 
 local function verify(trip, step, signing, node, signature)
   local members = { node = node, signature = '"' .. base64(from_hex(signature or "")) .. '"' }
-  local subject = ("`%s` of replica %d in the step %s"):format(signing.into, node, step.kind)
+  local subject = ("`%s` of replica %d in the Step %s"):format(signing.into, node, step.kind)
   local values = signing.into == "seal" and list_sealed(trip, step) or { "" }
   if #values == 0 then return end -- its proposal was not recorded
   for _, value in ipairs(values) do
@@ -175,14 +175,14 @@ end
 local function check_signatures(trip, step, sender)
   local row, signer = describe_alone(step), step.signer or sender
   if trip.model.steps[step.kind].signature and not step.signature then
-    fail(trip, "the step %s has no signature, although others of its kind have one. Give it a variant", step.kind)
+    fail(trip, "the Step %s has no signature, although others of its kind have one. Give it a variant", step.kind)
   end
   if step.signature and step.kind:find("^request") then fail(trip, "a client's signature belongs in `fields`") end
   local is_bare = step.seal and not trip.model.steps[step.kind].value
   if is_bare and not step.signer then
-    fail(trip, "the step %s has a seal and no value, so it needs a `signer`", step.kind)
+    fail(trip, "the Step %s has a seal and no value, so it needs a `signer`", step.kind)
   end
-  if step.signature and not signer then fail(trip, "the signed step %s needs a `signer`", step.kind) end
+  if step.signature and not signer then fail(trip, "the signed Step %s needs a `signer`", step.kind) end
   if step.seal and signer then verify(trip, step, row.inner[1], signer, step.seal) end
   if step.signature then verify(trip, step, row.sign, signer, step.signature) end
   for i = 1, row.sign and not step.aggregate and not step.signature and #step.votes or 0 do
@@ -247,7 +247,7 @@ local function check_spoiled(trip, place)
   holder[member] = flip(holder[member])
   local again = rebuild(trip, whole)
   if again and not find_difference(trip.message.m, again, "") then
-    fail(trip, "`build` ignores a changed `%s` in the step %s. It must copy signatures as they are", member, step.kind)
+    fail(trip, "`build` ignores a changed `%s` in the Step %s. It must copy signatures as they are", member, step.kind)
   end
 end
 

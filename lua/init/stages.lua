@@ -140,7 +140,7 @@ local function withhold_votes(bench, slots, phase)
       step = step or "the next slot began"
     end
     has_held = has_held or has_vote
-    return is_holding and has_vote and hold(HELD, "the next step must wait for these votes") or nil
+    return is_holding and has_vote and hold(HELD, "the next protocol step must wait for these votes") or nil
   end, function(e)
     if is_decision_of(slots, e) then step = step or ("replica %d decided"):format(e.node) end
   end)
@@ -188,7 +188,7 @@ local function offer_certificate(bench, slots, row)
   is_holding = false
   c:release(HELD)
   if not c:await(function() return has_stepped end, get_hold_seconds(bench)) then return {} end
-  local text = "replica %d received this certificate, but took its next step only after it also got the %s votes"
+  local text = "replica %d received this certificate, but took its next protocol step only after it also got the %s votes"
   return { contradiction = text:format(victim, row.phase) }
 end
 

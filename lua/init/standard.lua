@@ -123,14 +123,14 @@ local function has_word(model, entry, pattern)
 end
 
 local function find_missing_kind(model, rules)
-  if not find_row(model, "propose") then return "a step of the kind propose" end
+  if not find_row(model, "propose") then return "a Step of the kind propose" end
   local phase = lists.find(rules.phases, function(name) return not find_row(model, "vote", name) end)
-  if phase then return "a step of the kind " .. phase end
+  if phase then return "a Step of the kind " .. phase end
   if not model.proposal then
     return ("%d proposals with votes that have the same `view`, `sequence` and `value` (or `alias`)"):format(SLOTS_MIN)
   end
   if model.is_complete and families.needs_changes(rules) and not find_row(model, "view_change") then
-    return "a step of the kind timeout or view_change when the leader is silent. If your protocol has none, turn off "
+    return "a Step of the kind timeout or view_change when the leader is silent. If your protocol has none, turn off "
       .. "the rules that need it, as in rules = pbft { enter = false }"
   end
   return nil
@@ -144,7 +144,7 @@ local function find_missing_member(model, rules)
   if (rules.blocks or rules.rounds or find_row(model, "view_change")) and not model.proposal.view then
     return "`view` in a proposal"
   end
-  if unplaced then return "`sequence` in the step " .. unplaced.name end
+  if unplaced then return "`sequence` in the Step " .. unplaced.name end
   if rules.preset == "simplex" then
     return not has_word(model, "propose", "parent") and "`parent` or `parent_view` in a proposal" or nil
   end
@@ -167,7 +167,7 @@ local function check_timeouts(model, row)
   local is_timeout = row.view_offset == 1
   if not last or last.m.view ~= replacement.m.view - (is_timeout and 0 or 1) then return end
   local advice = is_timeout and "begins, so its kind is view_change" or "ends, so its kind is timeout"
-  local format = "the step %s had the view %d, and the next leader then proposed in view %d. It names the view that %s"
+  local format = "the Step %s had the view %d, and the next leader then proposed in view %d. It names the view that %s"
   contradict(model.project.facts, format:format(row.name, last.m.view, replacement.m.view, advice), { last.payload })
 end
 
@@ -176,7 +176,7 @@ local function check_listed(model)
   local listed = found.values.steps
   local missing = type(listed) == "table" and steps.list_missing(model.steps, listed) or {}
   if #missing == 0 then return end
-  facts.contradict(found, { "steps" }, "the replicas sent steps that need these lines in `steps`", missing)
+  facts.contradict(found, { "steps" }, "the replicas sent Steps that need these lines in `steps`", missing)
 end
 
 ---Checks the adapter, and that the steps fill the roles of the rules. Raises a Contradiction.

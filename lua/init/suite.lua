@@ -129,7 +129,7 @@ local ATTACKS = {
 }
 local LATER_CASES = {
   "",
-  "-- Lies, cuts and restarts at each step of the protocol. 'turncoat help experiments' explains them.",
+  "-- Lies, cuts and restarts at each protocol step. 'turncoat help experiments' explains them.",
   EXPERIMENTS,
   "",
   { "silent-leader", "roles" },

@@ -306,7 +306,7 @@ function trials.test(setup, model)
   for _, oracle in ipairs(lists.join(lists.map(made, function(run) return run.result.oracles end))) do
     if oracle.name == "justification" then steps = steps + oracle.compared end
   end
-  model.rules_evidence = steps > 0 and ("%d steps were checked against it"):format(steps) or nil
+  model.rules_evidence = steps > 0 and ("%d protocol steps were checked against it"):format(steps) or nil
   if score.findings[1] and not made[1].report.has_begun then -- the finding ended the run, and the suite needs a report
     made = trials.make(setup, runs.draft(setup, model), { "watch" }, false)
   end

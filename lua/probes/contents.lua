@@ -93,7 +93,7 @@ local function list_seal(c, list, row, name)
   for _, doubt in ipairs(seals.doubts) do
     local function falsify(_, o)
       local m = o.vote or o.genuine
-      if m.type ~= row.name then return nil, "the replicas send another type of message for this step" end
+      if m.type ~= row.name then return nil, "the replicas send another type of message for this protocol step" end
       return seals.falsify(doubt, m, name, o.counted or o.own)
     end
     if stage.in_quorum or not doubt.in_quorum then

@@ -1,5 +1,5 @@
 return scenario "timeouts-trained" {
-  summary  = "A leader becomes slower step by step. A fixed timeout replaces it eventually, but an adaptive timeout "
+  summary  = "A leader becomes a little slower each time. A fixed timeout replaces it eventually, but an adaptive timeout "
     .. "grows with the delay.",
   protocol = "timeouts",
   cluster  = reference { n = 4, view_timeout = 0.1, view_timeout_max = 1.6, settings = { term = 1000 } },

@@ -324,7 +324,7 @@ void tc_engine_message(struct tc_engine *e, uint32_t conn, struct tc_lane *lane,
     e->stats.messages += lane->shows != TC_SHOWS_DELIVERED; /* a capture shows a message twice: count it once */
     struct tc_message *m = tc_engine_decode(e, lane, conn, frame, false);
     if (!m) {
-        tc_engine_overflow(e, lane->from, lane->to, "one step decodes too much");
+        tc_engine_overflow(e, lane->from, lane->to, "one event needs too much decoding");
         tc_engine_forward_bytes(e, conn, frame, TC_ITEM_RAW, 0);
         return;
     }

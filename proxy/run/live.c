@@ -136,7 +136,7 @@ static void set_engine(struct tc_run *run, struct tc_engine_config *config)
 /* The script could not be halted: exits with what has been written so far. */
 static void exit_hung(int number)
 {
-    static const char text[] = "\nturncoat: one step of the engine does not end; giving up\n";
+    static const char text[] = "\nturncoat: one call of the engine does not end; giving up\n";
     const ssize_t ignored = write(STDERR_FILENO, text, sizeof text - 1);
     (void)ignored;
     _exit(70);

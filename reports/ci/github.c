@@ -168,7 +168,7 @@ void tc_ci_annotations(const struct tc_ci *ci, struct tc_buf *out)
         tc_buf_free(&groups[i].names);
     }
     if (lost > 0)
-        tc_buf_format(tc_summary_entry(&rest), "%u more cases did not pass; the summary of the step has all of them",
+        tc_buf_format(tc_summary_entry(&rest), "%u more cases did not pass; the summary of the job has all of them",
                       lost);
     if (rest.len > 0)
         tc_ci_annotate(out, failing > room ? TC_CI_FAILED : groups[room - failing].weight, "turncoat", "", 0,

@@ -23,7 +23,7 @@ static const struct {
 } mistakes[] = {
     {"return 5", "1: expected 'return protocol \"name\" { … }', found number"},
     {"return protocol \"x\" {\n  says = {", "2: unexpected symbol near <eof>"},
-    {"while true do end", "1: the call used up its budget of 1000000 steps (an endless loop?)"},
+    {"while true do end", "1: the call used up its budget of 1000000 instructions (an endless loop?)"},
     {"return protocol \"wrong\" {\n  sceham = json { } }",
      "2: unknown key 'sceham' in a protocol; did you mean 'schema'?"},
     {"return protocol \"wrong\" {\n  schema = 5 }",

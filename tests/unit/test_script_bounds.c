@@ -23,7 +23,7 @@ static void an_immediately_repeated_timer_is_a_loop(void **state)
     const int count = run_timers(w, 20000);
     assert_true(count > 1000 && count < 20000);
     assert_int_equal(w->err.code, TC_ELIMIT);
-    assert_non_null(strstr(w->err.text, ":3: the call used up its budget of 10000000 steps"));
+    assert_non_null(strstr(w->err.text, ":3: the call used up its budget of 10000000 instructions"));
     with_handler(w, "local function f() c:after(0.0001, f) end f()"); /* the time advances */
     handles(w, m);
     assert_int_equal(run_timers(w, 20000), 20000);

@@ -279,7 +279,7 @@ static void of_many_faults_those_of_the_finding_stay_apart(void **state)
     assert_string_equal(text.data, "  1.000 s    fault      turncoat dropped 1,999 × commit from 0 to 1 (sequence 1 to "
                                    "2,000). This went on until 2.000 s\n"
                                    "  2.000 s    fault      turncoat dropped commit from 0 to 1 (sequence 7)\n"
-                                   "  9.000 s    wrong step <i>\n"
+                                   "  9.000 s    mistake    <i>\n"
                                    "             then       no other oracle was violated\n");
     tc_buf_free(&text);
     tc_buf_free(&html);

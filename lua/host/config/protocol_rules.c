@@ -470,7 +470,7 @@ static void inherit_parent(struct job *job, int table)
 
 void tc_protocol_rules(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
-    if (!tc_read_table(r, table, "", "rules", "a preset like pbft { … }, or a table of steps"))
+    if (!tc_read_table(r, table, "", "rules", "a preset like pbft { … }, or a table of rules"))
         return;
     const int written = lua_gettop(r->L);
     call_part(r->L, "complete", written);

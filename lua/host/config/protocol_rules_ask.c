@@ -30,7 +30,7 @@ static int list_offered(lua_State *L)
     struct tc_nodeset signers;
     uint32_t step;
     if (!question)
-        return luaL_error(L, "offered: the step is over");
+        return luaL_error(L, "offered: the protocol step is over");
     if (strcmp(name, "proposal") == 0)
         step = TC_STEP_PROPOSAL;
     else if (!tc_protocol_rules_step(&tc_protocol_file_of(L)->description, name, &step))

@@ -76,7 +76,7 @@ static void check_exclusive(struct check *c)
     const struct tc_step_list *list = &c->rules->exclusive;
     for (uint32_t i = 0; i < list->count; i++) {
         if (list->count < 2 || (list->steps[i] != TC_STEP_VIEW_CHANGE && TC_STEP_KIND(list->steps[i]) != TC_KIND_VOTE))
-            refuse(c, "exclusive", "expected at least two steps, each a phase of votes or \"view_change\"");
+            refuse(c, "exclusive", "expected at least two protocol steps, each a phase of votes or \"view_change\"");
         if (list->steps[i] == TC_STEP_VIEW_CHANGE && !c->rules->has_blocks && !c->rules->has_rounds)
             refuse(c, "exclusive",
                    "a view change can exclude a vote only if a view has one proposal: expected blocks = true or rounds "

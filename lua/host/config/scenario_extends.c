@@ -68,7 +68,7 @@ void tc_cluster_extend(struct tc_reader *r, int table, struct tc_cluster_spec *s
     const int status = lua_pcall(L, 3, 1, 0); /* the module itself catches all but the end of its budgets */
     box->source = running;
     if (status != LUA_OK) {
-        tc_read_fail(r, "", "this cluster and its files need too many steps or too much memory to read");
+        tc_read_fail(r, "", "this cluster and its files need too many instructions or too much memory to read");
         tc_sandbox_arm(box);
         lua_settop(L, result - 1);
         return;

@@ -491,7 +491,7 @@ static void read_step(struct tc_reader *r, struct tc_cluster_spec *spec)
     const int table = lua_gettop(r->L);
     int runs = TC_RUNS_ONCE;
     tc_read_service_line(r);
-    tc_read_keys(r, table, "setup", "a step of setup", keys, sizeof keys / sizeof *keys);
+    tc_read_keys(r, table, "setup", "a command of setup", keys, sizeof keys / sizeof *keys);
     tc_start_read(r, table, "setup", step);
     tc_read_choice(r, table, "setup", "runs", times, sizeof times / sizeof *times, &runs);
     step->runs = (enum tc_step_runs)runs;
@@ -503,7 +503,7 @@ static void read_step(struct tc_reader *r, struct tc_cluster_spec *spec)
                      spec->setup_count);
     for (const struct tc_start_spec *other = spec->setup; other < step; other++)
         if (step->ready_port && other->ready_port == step->ready_port)
-            tc_read_fail(r, "setup", "setup[%u]: an earlier step has port %u, and all share one network",
+            tc_read_fail(r, "setup", "setup[%u]: an earlier command has port %u, and all share one network",
                          spec->setup_count, step->ready_port);
 }
 

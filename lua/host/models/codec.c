@@ -394,7 +394,7 @@ void tc_model_sign(lua_State *L, struct tc_replica *node, const struct tc_model_
     envelope.sender = node->config.id;
     put_unsigned(L, node, type, lua_absindex(L, index), &envelope);
     if (tc_wire_sign(&node->config.env, &envelope, &node->arena) != 0)
-        luaL_error(L, "too much is signed in one step");
+        luaL_error(L, "too much is signed in one call");
     put_delimited(L, node, SIGNATURE, tc_wire_slice(envelope.signature));
     tc_sandbox_charge(L, 100 + (node->len - start) / 16);
     lua_pushlstring(L, (const char *)node->bytes + start, node->len - start);

@@ -21,7 +21,7 @@ static struct tc_replica *get_node(lua_State *L)
 static struct tc_output *add_output(lua_State *L, struct tc_replica *node, enum tc_output_kind kind)
 {
     if (node->output_count == OUTPUTS_MAX || !TC_RESERVE(node->outputs, node->output_size, node->output_count + 1))
-        luaL_error(L, "more than %d messages and reports in one step (an endless loop?)", OUTPUTS_MAX);
+        luaL_error(L, "more than %d messages and reports in one call (an endless loop?)", OUTPUTS_MAX);
     struct tc_output *output = &node->outputs[node->output_count++];
     output->kind = kind;
     output->to = TC_NODE_NONE;
@@ -40,7 +40,7 @@ static void *allocate(lua_State *L, struct tc_replica *node, size_t size)
 {
     void *bytes = tc_arena_alloc(&node->arena, size);
     if (!bytes)
-        luaL_error(L, "too many bytes are sent and saved in one step (an endless loop?)");
+        luaL_error(L, "too many bytes are sent and saved in one call (an endless loop?)");
     return bytes;
 }
 

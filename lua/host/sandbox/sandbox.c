@@ -129,7 +129,7 @@ static void raise_exhausted(lua_State *L)
     }
     if (atomic_load_explicit(&box->halted, memory_order_relaxed))
         luaL_error(L, "the script blocks the run: its calls take too long (a long loop?)");
-    luaL_error(L, "the call used up its budget of %I steps (an endless loop?)", (lua_Integer)box->steps_max);
+    luaL_error(L, "the call used up its budget of %I instructions (an endless loop?)", (lua_Integer)box->steps_max);
 }
 
 static void exhausted_hook(lua_State *L, lua_Debug *at)

@@ -223,7 +223,7 @@ function experiment.send(c, doubt)
         answer = "inconclusive",
         reason = "turncoat",
         is_transient = true,
-        text = "the step came before the invalid message",
+        text = "the reaction came before the invalid message",
       }
     end
     if not e.flaw then
@@ -279,7 +279,7 @@ local function find_flaw(e, answer)
   if e.flaw or answer ~= "refused" then return e.flaw or e.has_doubt and e.loss or nil end
   if e.loss or e.refusal_flaw then return e.loss or e.refusal_flaw end
   return not e.is_able
-      and { answer = "inconclusive", reason = "turncoat", text = "no step showed that the replica was able to act" }
+      and { answer = "inconclusive", reason = "turncoat", text = "no reaction showed that the replica was able to act" }
     or nil
 end
 

@@ -286,13 +286,13 @@ local function judge_twin(s, q, b, outcome)
   local staging = stagings[q.series]
   if outcome == "never" and b.passed and not drops_answers then
     drops_answers = true
-    return "again", s, "the collector took no step while a call was open"
+    return "again", s, "the collector did not react while a call was open"
   end
   if outcome == "never" and NEXT_STAGING[staging or "usual"] and not q.by_leader and not q.by_heads then
     stagings[q.series] = NEXT_STAGING[staging or "usual"]
     return "again",
       s,
-      { reason = "description", text = "the replica needs more for this step than the quorum of the protocol file" }
+      { reason = "description", text = "the replica needs more for this protocol step than the quorum of the protocol file" }
   end
   if staging and (outcome == "early" or staging == "untouched" and outcome ~= "never") then
     stagings[q.series] = nil

@@ -160,7 +160,7 @@ local function explain_silence(c, q, s, doubt)
   end
   return {
     reason = "description",
-    text = "the replica needs more for this step than the rules say, or than turncoat can sign",
+    text = "the replica needs more for this protocol step than the rules say, or than turncoat can sign",
   }
 end
 
@@ -191,11 +191,11 @@ local function judge(c, q, s, outcome, doubt, details)
   if outcome == "again" then return not has_halted and outcome or "inconclusive", trial.explain(c, s.why, details) end
   if not doubt and outcome ~= "never" then twins[q.series] = state end
   if state == "stuck" and doubt and not q.restarts and twins[q.series] == "recovered" then
-    details.text = ("no step in %.0f s, though it got all that it missed"):format(scene.patience(c) / 2)
+    details.text = ("no reaction in %.0f s, though it got all that it missed"):format(scene.patience(c) / 2)
     return "stuck", details
   end
   if outcome == "never" and doubt and s.must_step and not s.loss then
-    details.text, details.alone = "after the invalid message, a quorum of valid votes no longer led to its step", true
+    details.text, details.alone = "after the invalid message, a quorum of valid votes no longer led to its reaction", true
     return "stuck", details
   end
   if outcome == "slow" then return outcome, details end
@@ -223,7 +223,7 @@ local function play(c, q, attempt, doubt)
   if outcome == "early" and not doubt and s.has_unknown and not scene.is_strict then
     scene.is_strict = true
     outcome, s.why =
-      "again", { reason = "description", text = "the step may be due to a message that `says` lists as `other`" }
+      "again", { reason = "description", text = "the reaction may be due to a message that `says` lists as `other`" }
   end
   if outcome == "early" then return "accepted", details end
   return judge(c, q, s, outcome, doubt, details)
@@ -256,7 +256,7 @@ end
 function trial.ask(c, q, attempt)
   if q.doubt and not twins[q.series] then
     local answer, details = play_in_time(c, q, attempt, nil)
-    if answer == "accepted" then return "skipped", { text = "the step is taken without it" } end
+    if answer == "accepted" then return "skipped", { text = "the replica reacts without it" } end
     if answer ~= "refused" then return answer, details end
   end
   return play_in_time(c, q, attempt, q.doubt)

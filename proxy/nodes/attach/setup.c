@@ -51,7 +51,7 @@ static int report_step(const struct tc_run_nodes *nodes, uint32_t index, const c
     const struct tc_start_spec *start = &nodes->scenario->cluster.setup[index];
     const bool lacks_image = tc_start_has_image(start) && !start->container.root;
     char number[32];
-    snprintf(number, sizeof number, "step %u of setup", index + 1);
+    snprintf(number, sizeof number, "command %u of setup", index + 1);
     const char *name = start->container.names.count > 0 ? start->container.names.row : number;
     if (!start->is_optional && start->runs != TC_RUNS_WITH_LOAD)
         return tc_error_set(err, TC_EUNREACHABLE, "%s: %s: it %s%s%s%s", start->origin, name, what,

@@ -96,7 +96,7 @@ static void handle_sanitizer(void)
         return;
     if (!__asan_report_present || !__asan_report_present())
         leave_call(SIGABRT, NULL);
-    fprintf(stderr, "turncoat: this was a step of a simulated replica, in the run with seed 0x%012" PRIx64 "\n",
+    fprintf(stderr, "turncoat: this was a call of a simulated replica, in the run with seed 0x%012" PRIx64 "\n",
             guard.seed);
 }
 

@@ -16,7 +16,8 @@ const struct tc_adversary_class tc_draws_swarm = {
 
 const struct tc_adversary_class tc_draws_brink = {
     .name = "brink",
-    .summary = "holds replicas one message short of several steps in a row, over two views or heights, and offers them "
+    .summary = "holds replicas one message short of several protocol steps in a row, over two views or heights, and "
+               "offers them "
                "lies, timers and restarts; with --corpus, varies the runs that reach new states",
     .source = "public bug reports on Tendermint and its relatives (tests/zoo/regressions)"};
 
