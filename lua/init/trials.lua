@@ -139,6 +139,7 @@ local function test_signing(setup, model)
   local made = trials.make(setup, runs.draft(setup, model), { "resign" }, false)
   local report = made[1].report
   note_errors(model, made)
+  if made[1].error then return end -- A vote that could not be changed has passed as it was.
   if report.accepts_wrong then
     conflicts.add(model, {
       summary = "a vote with a wrong signature was accepted",
