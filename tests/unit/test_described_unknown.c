@@ -163,6 +163,22 @@ static void test_a_beginning_that_two_proposals_share_names_neither(void **state
     assert_memory_equal(o.executed.value.bytes, first.bytes, TC_VALUE_SIZE);
 }
 
+/* On a running cluster, turncoat may see a proposal only after some replicas have decided it. */
+static void test_a_late_proposal_makes_no_fork_of_equal_lines(void **state)
+{
+    struct tc_described *p =
+        describe_json("block = propose { " SLOT " }",
+                      "decided = log('%x+', function(d) return { sequence = 1, value = prefix(from_hex(d)) } end)");
+    struct tc_observation before, after;
+    struct tc_error err = {0};
+    assert_int_equal(tc_described_line(p, slice_of("a1a1a1a1"), &arena, &before, &err), 1);
+    vote_with(p, "block", "'" HEX_A "'");
+    assert_int_equal(tc_described_line(p, slice_of("a1a1a1a1"), &arena, &after, &err), 1);
+    assert_memory_equal(after.executed.value.bytes, before.executed.value.bytes, TC_VALUE_SIZE);
+    assert_int_equal(tc_described_line(p, slice_of("b2b2b2b2"), &arena, &after, &err), 1);
+    assert_memory_not_equal(after.executed.value.bytes, before.executed.value.bytes, TC_VALUE_SIZE);
+}
+
 static void test_a_decision_may_lack_its_value(void **state)
 {
     struct tc_described *p =
@@ -345,6 +361,7 @@ int main(void)
         cmocka_unit_test(test_a_vote_is_made_in_each_spelling),
         cmocka_unit_test(test_fields_functions_and_decisions_agree),
         cmocka_unit_test(test_the_beginning_of_a_long_digest_names_it),
+        cmocka_unit_test(test_a_late_proposal_makes_no_fork_of_equal_lines),
         cmocka_unit_test(test_a_decision_may_lack_its_value),
         cmocka_unit_test(test_a_beginning_that_two_proposals_share_names_neither),
         cmocka_unit_test(test_numbers_are_read_or_unknown),

@@ -16,8 +16,9 @@ static void put_suffix(const struct tc_answer *answer, struct tc_value *value)
 }
 
 /* A decided value that shows only its first bytes is that of the proposal that begins with them. It is unknown if two
- * proposals do, as after a fault that changed the end of a digest. */
-static void set_decided_value(const struct tc_described *p, const struct tc_answer *answer, struct tc_value *value)
+ * proposals do, as after a fault that changed the end of a digest. All replicas that log the same bytes get the same
+ * value, also if the proposal is seen only between their lines. */
+static void set_decided_value(struct tc_described *p, const struct tc_answer *answer, struct tc_value *value)
 {
     struct tc_slice prefix = answer->bytes;
     const struct tc_seen_proposal *proposal = answer->is_prefix ? tc_seen_find(p->seen, prefix) : NULL;
@@ -25,15 +26,18 @@ static void set_decided_value(const struct tc_described *p, const struct tc_answ
         prefix.len = TC_VALUE_KEPT;
         proposal = tc_seen_find(p->seen, prefix);
     }
+    struct tc_value logged;
+    if (answer->fields.base)
+        tc_value_read_message(answer->fields, &logged);
+    else
+        tc_value_read_bytes(answer->bytes, &logged);
+    *value = proposal ? proposal->value : logged;
+    put_suffix(answer, value);
+    put_suffix(answer, &logged);
     if (proposal && tc_seen_is_ambiguous(p->seen, proposal, prefix.len))
         *value = (struct tc_value){.state = TC_VALUE_ABSENT};
-    else if (proposal)
-        *value = proposal->value;
-    else if (answer->fields.base)
-        tc_value_read_message(answer->fields, value);
-    else
-        tc_value_read_bytes(answer->bytes, value);
-    put_suffix(answer, value);
+    else if (answer->is_prefix)
+        *value = tc_seen_complete_decision(p->seen, answer->sequence, &logged, value);
 }
 
 /* The audit of row 0 counts the names in decisions. A shortened value that fits no proposal still differs from the
