@@ -33,6 +33,12 @@ local function describe_shape(object, model)
   return table.concat(members, " ")
 end
 
+-- Whether the objects have the field for a slot that the row reads from the part `root` of its messages.
+local function has_slot_of(objects, row, root)
+  local field = carries.rebase(row.sequence or row.value or row.view or "", root)
+  return field and lists.find(objects, function(object) return fields.reader(field)(object) ~= nil end) ~= nil
+end
+
 -- The row whose messages these objects are: by their type field, by equal bytes, or else by their members.
 local function recognise(model, objects, carrier)
   local encoded = lists.set(lists.map(objects, function(object) return object.c.bytes end))
@@ -63,9 +69,10 @@ local function recognise(model, objects, carrier)
         and #fields.list_members(part, model.schema) <= 2
         and not code.is_within(row.value or "", root)
         and not (is_sent and code.depth(row.view or root) > code.depth(root) + 1) -- a payload with its signature
-      if (key == row.key and root == "m") or (not key and not is_slot and (is_sent or is_alike)) then
-        candidates[#candidates + 1] =
-          { row = row, root = root, score = (is_sent and 2 or 0) + (row.phase == expected and 1 or 0) }
+      local is_part = key == row.key and has_slot_of(objects, row, root) -- a part may repeat its message's type
+      if is_part or (key == row.key and root == "m") or (not key and not is_slot and (is_sent or is_alike)) then
+        local score = (is_part and 4 or 0) + (is_sent and 2 or 0) + (row.phase == expected and 1 or 0)
+        candidates[#candidates + 1] = { row = row, root = root, score = score }
       end
     end
   end
@@ -91,6 +98,19 @@ function carries.rebase(expression, root)
   return count > 0 and count == all and rebased or nil
 end
 
+-- The names of the fields in which a block names its parent. Unlike a certificate for the parent, the object around
+-- such a field has the proposal's own sequence number.
+local function list_parent_names(model)
+  local example = model.slots[#model.slots].proposal
+  local sequence = model.proposal.sequence and fields.number(example, model.proposal.sequence)
+  return lists.map(model.ancestors, function(ancestor)
+    local function is_own_number(field)
+      return example.parents[field] == example.parents[ancestor] and fields.number(example, field) == sequence
+    end
+    return sequence and lists.find(example.fields, is_own_number) and code.leaf(ancestor) or nil
+  end)
+end
+
 -- Sets view, sequence number and value of a row to the fields that equal those of a proposal which was seen.
 local function match_slot(model, row, objects)
   local proposal, common = model.proposal, fields.list_common(objects, 0.9)
@@ -108,7 +128,11 @@ local function match_slot(model, row, objects)
   local voted = lists.find(model.votes, "value")
   if not voted then return end
   local _, by_value = lists.group(voted.own, fields.reader(voted.value))
-  row.value = find_field("value", function(object, field) return by_value[object.values[field] or false] end)
+  local is_parent = lists.set(list_parent_names(model))
+  row.value = find_field(
+    "value",
+    function(object, field) return not is_parent[code.leaf(field)] and by_value[object.values[field] or false] end
+  )
   for _, term in ipairs(row.value and { "sequence", "view" } or {}) do
     row[term] = proposal[term]
       and voted[term]

@@ -290,10 +290,15 @@ end
 function runs.list_findings(made)
   local findings = {}
   for _, run in ipairs(made) do
+    local is_traitor = lists.set(run.result.traitors or {})
+    local function is_of_traitors(finding)
+      return finding.suspects[1] and lists.all(finding.suspects, function(id) return is_traitor[id] end)
+    end
     for _, oracle in ipairs(run.result.oracles or {}) do
       local finding_list = oracle.property ~= "liveness" and oracle.property ~= "performance" and oracle.findings or {}
       for _, finding in ipairs(finding_list) do
-        findings[#findings + 1], finding.run = finding, run
+        finding.run = run
+        if not is_of_traitors(finding) then table.insert(findings, finding) end
       end
     end
   end

@@ -120,7 +120,10 @@ static void count_if_same(struct count *count, const struct tc_statement *s, con
     const bool has_same_rest =
         by_view || (s->epoch == what->epoch && (lacks_sequence || s->sequence == what->sequence) &&
                     (lacks_value || tc_values_equal(&s->value, &what->value)));
-    if (has_same_view && has_same_rest)
+    /* Its row fits none of its fields, so it may be for anything. */
+    const bool is_blank = has_partial_rows && s->signer == TC_NODE_NONE && s->view == 0 && s->sequence == 0 &&
+                          s->value.state != TC_VALUE_BYTES;
+    if ((has_same_view && has_same_rest) || is_blank)
         count_member(count, s, !lacks_view && !lacks_sequence && !lacks_value);
     else
         count->has_unrelated = true;

@@ -8,13 +8,21 @@ local SLOTS, SILENT_SLOT, LATENCY = 12, 6, 0.005
 local PROPOSE, PREPARE, COMMIT, CHANGE, DECIDED = 1, 2, 3, 4, 5
 local BODY = '{"type":%d,"task":{"height":%d},"node":%d,"round":%d,"digest":"%s"}'
 
-local function make_run(name, first_round)
+local function hash(round, height) return hex(sha256(round .. " " .. height)) end
+
+-- With `has_blocks`, each message repeats the type of its body, and proposals and decisions have a block.
+local function make_run(name, first_round, has_blocks)
   local run, sides = { name = name, sides = {}, lines = {}, latency = LATENCY, report = {} }, {}
-  local now = 0
+  local now, parent = 0, hash(0, 0)
   for height = 1, SLOTS do
     local round = first_round
     local function write(kind, from)
-      return BODY:format(kind, height, from, round, kind == CHANGE and "" or hex(sha256(round .. " " .. height)))
+      return BODY:format(kind, height, from, round, kind == CHANGE and "" or hash(round, height))
+    end
+    local function write_head(kind)
+      local has_block = kind == PROPOSE or kind == DECIDED
+      local block = has_block and ('"block":{"height":%d,"parent":"%s"},'):format(height, parent) or ""
+      return has_blocks and ('"type":%d,%s'):format(kind, block) or ""
     end
     local function send(kind, senders, proof)
       now = now + LATENCY
@@ -22,7 +30,8 @@ local function make_run(name, first_round)
         for to = 0, 3 do
           local side = sides[4 * from + to] or { from = from, to = to, is_dialler = true, is_http = false, pieces = {} }
           if not side.bytes and to ~= from then table.insert(run.sides, side) end
-          side.bytes = (side.bytes or "") .. ('{"body":%s,"proof":[%s]}\n'):format(write(kind, from), proof or "")
+          local line = ('{%s"body":%s,"proof":[%s]}\n'):format(write_head(kind), write(kind, from), proof or "")
+          side.bytes = (side.bytes or "") .. line
           side.size, sides[4 * from + to] = #side.bytes, side
           table.insert(side.pieces, { last = side.size, time = now })
         end
@@ -41,17 +50,19 @@ local function make_run(name, first_round)
     if round > first_round then
       send(DECIDED, { 0 }, table.concat({ write(COMMIT, 1), write(COMMIT, 2), write(COMMIT, 3) }, ","))
     end
+    parent = hash(round, height)
   end
   return run
 end
 
-local function study(first_round, stated)
+local function study(first_round, stated, has_blocks)
   local folder, replica = facts.name_draft(), { command = {}, environment = {}, mounts = {} }
   host.create(folder, "protocol.lua", ('return protocol "mine" {\n%s\n}\n'):format(stated or ""))
   local found = facts.read_folder(folder)
   facts.complete(found)
   local files = project.read({ replica, replica, replica, replica, environment = {} }, folder, found)
-  local model = learn.outline(files, { make_run("calm", first_round), make_run("silent", first_round) })
+  local made = { make_run("calm", first_round, has_blocks), make_run("silent", first_round, has_blocks) }
+  local model = learn.outline(files, made)
   learn.complete(model)
   return model
 end
@@ -75,6 +86,20 @@ function cases.roles()
   assert(text:find('view_change { view = "body.round", sequence = "body.task.height"', 1, true), text)
   assert(text:find('["proof[]"] = vote("commit"', 1, true), text)
   assert(not text:find("body = vote", 1, true), text)
+end
+
+function cases.bare_votes()
+  local text = rows.write(study(1, nil, true))
+  assert(text:find('["proof[]"] = vote("commit", { view = "round", sequence = "task.height"', 1, true), text)
+  assert(not text:find('value = "block.parent"', 1, true), text)
+end
+
+function cases.traitors_own_lie()
+  local function make(suspect)
+    local finding = { oracle = "equivocation", suspects = { suspect } }
+    return { { result = { traitors = { 0 }, oracles = { { property = "detector", findings = { finding } } } } } }
+  end
+  assert(#runs.list_findings(make(0)) == 0 and #runs.list_findings(make(2)) == 1)
 end
 
 function cases.carried_signatures()

@@ -1,6 +1,7 @@
 /* Quorums by phase, powers, members by epoch and clients' histories of described protocols, as the oracles use them. */
 #include "described_fixture.h"
 #include "oracles/judge/judge.h"
+#include "proxy/protocol/editor.h"
 #include "reports/record/line.h"
 #include "reports/record/parse.h"
 #include "tests/lib/wording.h"
@@ -140,6 +141,30 @@ static void test_the_genesis_block_needs_no_signers(void **state)
         assert_int_equal(finish("certificate-validity")->status == TC_VIOLATED, !is_genesis);
     }
     assert_true(is_flawed("{'t':'q','s':0,'x':'a','by':[0]}"));
+}
+
+#define WRAPPED_VOTE "c = vote('commit', { view = 'w.v', sequence = 'w.s', value = 'w.x', signer = 'w.n' })"
+#define BARE_VOTES   "[{'v':0,'s':2,'x':'a','n':0},{'v':0,'s':2,'x':'a','n':1},{'v':0,'s':2,'x':'a','n':2}]"
+
+static void test_votes_that_their_row_cannot_read_accuse_no_sender(void **state)
+{
+    open_run(4, "says = { " WRAPPED_VOTE ", q = certificate('commit', { " SLOT ", carries = { ['by[]'] = 'c' } }) }");
+    assert_false(is_flawed("{'t':'q','v':0,'s':2,'x':'a','by':" BARE_VOTES "}"));
+    assert_true(is_flawed("{'t':'q','v':0,'s':2,'x':'a','by':[{'w':{'v':0,'s':2,'x':'a','n':0}}]}"));
+}
+
+static void test_a_vote_loses_its_wrapper_in_a_certificate(void **state)
+{
+    open_run(4, "says = { " WRAPPED_VOTE ", q = certificate('commit', { " SLOT ",\n"
+                "  carries = { ['by[]'] = vote('commit', { " SLOT ", signer = 'n' }) } }) }");
+    const struct tc_message vote = decode_json(protocol, "{'t':'c','w':{'v':0,'s':2,'x':'a','n':3}}", 3);
+    const struct tc_message proof = decode_json(protocol, "{'t':'q','v':0,'s':2,'x':'a','by':" BARE_VOTES "}", 0);
+    struct tc_edit e = {.protocol = protocol, .env = &env, .arena = &arena};
+    assert_int_equal(tc_edit_open(&e, proof.frame), 0);
+    assert_int_equal(tc_edit_replace(&e, 1, &(struct tc_edit_source){&vote, 0}, 1), 0);
+    assert_int_equal(tc_edit_commit(&e), 0);
+    const struct tc_slice bare = slice_of("[{\"v\":0,\"s\":2,\"x\":\"a\",\"n\":3},");
+    assert_non_null(memmem(e.m.frame.data, e.m.frame.len, bare.data, bare.len));
 }
 
 static void test_each_phase_has_its_quorum(void **state)
@@ -482,6 +507,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(test_the_genesis_block_needs_no_signers, end_run),
+        cmocka_unit_test_teardown(test_votes_that_their_row_cannot_read_accuse_no_sender, end_run),
+        cmocka_unit_test_teardown(test_a_vote_loses_its_wrapper_in_a_certificate, end_run),
         cmocka_unit_test_teardown(test_each_phase_has_its_quorum, end_run),
         cmocka_unit_test_teardown(test_small_quorums_get_a_warning, end_run),
         cmocka_unit_test_teardown(test_powers_count_in_quorums_and_the_bound, end_run),

@@ -35,7 +35,8 @@ static void test_families_are_matched(void **state)
 static void test_nested_bodies_are_read(void **state)
 {
     (void)state;
-    const char *const names[] = {"first_round", "roles", "carried_signatures", "numeric_types"};
+    const char *const names[] = {"first_round",        "roles",        "bare_votes", "traitors_own_lie",
+                                 "carried_signatures", "numeric_types"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         run_case("../../tests/init/nested", names[i]);
 }

@@ -4,6 +4,7 @@
 #include "aggregate.h"
 #include "inner.h"
 #include "names.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "proxy/wire/schema/layout.h"
 #include "proxy/wire/schema/numeral.h"
 #include "proxy/wire/schema/rewrite.h"
@@ -294,6 +295,23 @@ static void locate(const struct tc_message *m, uint32_t index, struct tc_origin_
         out->base = parts->layers[i].fields.base ? parts->layers[i].fields.base : out->base;
 }
 
+/* A vote may stand in a member of its own message, and bare in a certificate. Returns the part of the message that has
+ * the form of `like`, by the path to a field of its row. */
+static struct tc_fields unwrap_like(const struct tc_saying *says, struct tc_fields message, struct tc_fields like)
+{
+    const struct tc_term *term = says->view.kind == TC_TERM_PATH ? &says->view : &says->value;
+    struct tc_field_value part = {.type = TC_FIELD_MESSAGE, .message = message};
+    if (term->kind != TC_TERM_PATH || term->path.root != TC_PATH_MESSAGE || !like.base)
+        return message;
+    for (const struct tc_path_step *step = term->path.steps; step < term->path.steps + term->path.count; step++) {
+        if (tc_fields_find(like, step->name))
+            return part.message;
+        if (tc_fields_get(part.message, step->name, step->element, &part) != 0 || part.type != TC_FIELD_MESSAGE)
+            break;
+    }
+    return message;
+}
+
 static int convert(struct tc_edit *e, struct tc_edit_source source, const struct tc_field_value *present,
                    struct tc_field_value *value)
 {
@@ -311,6 +329,9 @@ static int convert(struct tc_edit *e, struct tc_edit_source source, const struct
     }
     if (!d->codec->describes_itself || value->type != TC_FIELD_MESSAGE || present->type != TC_FIELD_MESSAGE)
         return TC_ENOT_FOUND;
+    const struct tc_saying *says = tc_saying_of(e->protocol, &source.m->statements[source.index]);
+    if (says)
+        value->message = unwrap_like(says, value->message, present->message);
     const int rc = d->codec->encode(d->schema, value->message, (struct tc_slice){NULL, 0}, e->arena, &bytes);
     return rc != 0 ? rc
                    : d->codec->decode(d->schema, present->message.descriptor, bytes, e->arena, &value->message, NULL);
