@@ -170,7 +170,7 @@ static bool describe_valueless(const struct tc_oracle *o, struct tc_text *t)
         return false;
     tc_text_add(t,
                 "neither output nor messages tell the value of %" PRIu64 " decision%s of %s, first at sequence %" PRIu64
-                "; let `decided` return a `value`, or a `state` such as the request",
+                "; let `decided` return a `value` that tells all proposals apart, or a `state` such as the request",
                 count, count == 1 ? "" : "s", tc_say_whos(&unread).text, first);
     return true;
 }

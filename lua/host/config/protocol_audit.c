@@ -91,7 +91,12 @@ static const char *find_wrong_item(const struct tc_described *p, uint32_t row, e
                            reading->unknown * UNKNOWN_SHARE > reading->read;
     if (!is_absent && !is_common)
         return NULL;
-    if (is_absent && term.kind == TC_TERM_PATH)
+    const bool may_be_zero = item <= TC_ITEM_SEQUENCE && !hint.is_near;
+    if (is_absent && term.kind == TC_TERM_PATH && may_be_zero)
+        snprintf(rest, size,
+                 "no such message has a field '%s': %s. If a 0 is left out, write function(m) return m.FIELD or 0 end",
+                 field, hint.text);
+    else if (is_absent && term.kind == TC_TERM_PATH)
         snprintf(rest, size, "no such message has a field '%s': %s", field, hint.text);
     else if (is_absent)
         snprintf(rest, size, "the function returned nothing for any message");

@@ -271,7 +271,7 @@ static int accept_omissions(const struct acceptance *job, const json_t *omission
         return err->code;
     TC_JSON_KEYS (name, lines)
         print_line("untested", NULL, "%s (%s)", name, tc_json_string(lines, name));
-    printf("The suite names these as untested, so the gate can pass without them.\n");
+    printf("The suite now names these as untested.\n");
     return (int)json_object_size(lines);
 }
 
@@ -315,6 +315,20 @@ static int accept_chosen(const struct acceptance *job, const json_t *omissions, 
     return lines < 0 ? lines : 0;
 }
 
+/* A case that ran and left a claim open still keeps the gate from passing. */
+static void print_open_cases(const json_t *result)
+{
+    TC_JSON_EACH (item, json_object_get(result, "cases")) {
+        const char *name = tc_json_string(item, "name");
+        const json_t *open = tc_json_find(json_object_get(item, "remarks"), "kind", "open");
+        const bool is_omitted = tc_json_find(json_object_get(result, "omissions"), "name", name) != NULL;
+        if (open && !is_omitted && tc_json_is(item, "verdict", "inconclusive"))
+            print_line("left out", NULL,
+                       "%s is inconclusive, which cannot be accepted. Its report says how to settle %s.", name,
+                       tc_json_string(open, "name"));
+    }
+}
+
 int tc_gate_accept(const struct tc_gate_files *g, struct tc_error *err)
 {
     struct acceptance job = {.g = g, .names = g->a->values[TC_OPTION_ACCEPT]};
@@ -331,6 +345,8 @@ int tc_gate_accept(const struct tc_gate_files *g, struct tc_error *err)
         status = tc_finding_files_load(g->library, g->findings_dir, &job.committed, &job.committed_count, err);
     if (status == 0)
         status = accept_chosen(&job, json_object_get(result, "omissions"), err);
+    if (status == 0)
+        print_open_cases(result);
     free(job.committed);
     tc_found_list_free(&job.list);
     return status;

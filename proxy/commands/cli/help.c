@@ -408,7 +408,8 @@ int tc_command_help(const struct tc_arguments *a, struct tc_error *err)
         return tc_error_set(err, TC_ENOT_FOUND,
                             "no command, attack, scenario, oracle, bug, strategy, protocol, API entry or word of a "
                             "report is named '%s'; "
-                            "'turncoat list' and 'turncoat help api' list the names",
+                            "'turncoat list' and 'turncoat help api' list the names, and 'turncoat probe --list' "
+                            "explains the questions of probes",
                             query.name);
     return 0;
 }
