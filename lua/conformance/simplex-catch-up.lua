@@ -13,9 +13,9 @@ return attack "simplex-catch-up" {
   run = function(c)
     local behind = quorums.spare(c, c:others(c:leader(0), c:leader(1), c:leader(2)))[1]
     c:drop { to = behind }
-    c:given { "commit", view = 1 }
+    local missed = c:given { "commit", view = { min = 1 } }
     losses.heal(c, behind)
-    c:must { "prepare", view = { min = 2 }, by = behind }
+    c:must { "prepare", view = { min = missed.view + 1 }, by = behind }
     c:must { "decide", by = behind }
   end,
 }
