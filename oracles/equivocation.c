@@ -60,7 +60,7 @@ static void report_equivocation(struct tc_oracle *o, const struct tc_observation
                 tc_say_value(&slot->values[vote->value]).text);
     if (!is_signed) {
         t = tc_text_begin(f.because, sizeof f.because);
-        tc_text_add(&t, "the protocol does not sign these messages, so there is no proof for others");
+        tc_text_add(&t, "turncoat knows no signature of these messages, so there is no proof for others");
     }
     if (f.binds_wiped && tc_nodeset_has(&o->env->faults->wiped, vote->signer))
         snprintf(f.because, sizeof f.because, "it sent both after its restart, so the loss of its data is no excuse");

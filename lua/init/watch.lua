@@ -55,11 +55,13 @@ return function(options)
   if model.schema and model.schema.text then
     model.schema.files, model.schema.text = { host.create(options.folder, schema, model.schema.text) }, nil
   end
+  model.shows_marks = true -- No role is tested, so none may accuse a replica.
   local described = sections.list(model, options.folder)
   local text = writer.write_protocol(described)
   host.create(options.folder, options.name, text)
   writer.locate(described, options.name, text)
   writer.print_summary(described)
   set_keys(model, options.folder)
+  writer.print_line("hint", "this protocol file is untested, so runs may be inconclusive. 'turncoat init' tests one")
   return 0
 end
