@@ -11,12 +11,14 @@
 #include <sys/param.h>
 
 #define BAR_CELLS   20
+#define OVERDUE_MIN 10  /* seconds by which a batch may outlast its estimate before that counts as wrong */
 #define MINUTES_MIN 100 /* seconds from which a time is given in minutes */
 
 struct outlook {
     uint64_t tests;                       /* that are open */
     double seconds;                       /* that they will take one job */
     const struct tc_runner_batch *oldest; /* that runs; NULL: none does */
+    double overdue_s;                     /* the most by which a running batch has outlasted its estimate */
 };
 
 static uint64_t count_tests(const struct tc_runner_batch *batch)
@@ -62,13 +64,14 @@ static struct outlook look_ahead(const struct tc_runner_campaign *c, uint64_t no
 {
     const struct tc_progress *own = &c->progress;
     const double test_s = own->tests > 0 ? own->seconds / (double)own->tests : 0;
-    struct outlook sum = {c->open_tests + c->campaign.later_tests, test_s * (double)c->campaign.later_tests, NULL};
+    struct outlook sum = {c->open_tests + c->campaign.later_tests, test_s * (double)c->campaign.later_tests, NULL, 0};
     for (const struct tc_runner_batch *batch = LIST_FIRST(&c->batches); batch; batch = LIST_NEXT(batch, link)) {
         const bool runs = batch->entry._state == TC_ENTRY_RUNNING;
         const struct outlook nested = batch->nested ? look_ahead(batch->nested, now_ns) : (struct outlook){0};
-        const double whole_s = estimate_seconds(batch);
+        const double left_s = estimate_seconds(batch) - (runs ? (double)(now_ns - batch->entry._began_ns) / 1e9 : 0);
         sum.tests += nested.tests;
-        sum.seconds += nested.seconds + MAX(whole_s - (runs ? (double)(now_ns - batch->entry._began_ns) / 1e9 : 0), 0);
+        sum.seconds += nested.seconds + MAX(left_s, 0);
+        sum.overdue_s = MAX(sum.overdue_s, MAX(nested.overdue_s, -left_s));
         sum.oldest = runs || nested.oldest ? batch : sum.oldest;
     }
     const double budget_s = (double)tc_budget_left_ns(&c->budget, now_ns) / 1e9 * c->campaign.jobs;
@@ -88,6 +91,7 @@ void tc_progress_show(const struct tc_runner *runner)
     const struct outlook ahead = look_ahead(root, tc_loop_clock_ns());
     const double spent_s = tc_campaign_get_seconds(&root->campaign), left_s = ceil(ahead.seconds / root->campaign.jobs);
     const bool has_estimate = runner->progress.batches > 0;
+    const bool is_outdated = ahead.overdue_s > MAX(left_s, OVERDUE_MIN);
     TC_AUTO(tc_buf) line = {0};
     for (int i = 0; runner->request->has_terminal && i < BAR_CELLS; i++)
         tc_buf_add(&line, has_estimate && (i + 1) * (spent_s + left_s) < BAR_CELLS * spent_s ? "█" : "░");
@@ -98,7 +102,9 @@ void tc_progress_show(const struct tc_runner *runner)
         tc_buf_format(&line, "%" PRIu64 " of %" PRIu64 " tests · ", runner->progress.tests,
                       runner->progress.tests + ahead.tests);
     add_time(spent_s, &line);
-    if (has_estimate) {
+    if (has_estimate && is_outdated) {
+        tc_buf_add(&line, ", time left unknown");
+    } else if (has_estimate) {
         tc_buf_add(&line, ", about ");
         add_time(MAX(left_s, 1), &line);
         tc_buf_add(&line, " left");
