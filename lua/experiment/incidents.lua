@@ -178,14 +178,24 @@ local incidents = {
   { name = "cut-sender", family = "a cut", text = "its sender is cut off", begin = isolate_sender },
   { name = "cut-links", family = "a cut", text = "two halves lose their connections", begin = split_network },
   { name = "cut-brink", family = "a cut", text = "one replica stays one message short", begin = starve_replica },
-  { name = "delay", family = "a delay", text = "later messages overtake those of the protocol step", begin = overtake_step },
+  {
+    name = "delay",
+    family = "a delay",
+    text = "later messages overtake those of the protocol step",
+    begin = overtake_step,
+  },
   {
     name = "delay-brink",
     family = "a delay",
     text = "the message that completes the protocol step comes at its receiver's timer",
     begin = brink.hold_until_timers,
   },
-  { name = "reverse", family = "a delay", text = "one replica gets the protocol steps in reverse order", begin = reverse_steps },
+  {
+    name = "reverse",
+    family = "a delay",
+    text = "one replica gets the protocol steps in reverse order",
+    begin = reverse_steps,
+  },
   {
     name = "stop-early",
     family = "a stop",

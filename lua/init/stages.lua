@@ -188,7 +188,8 @@ local function offer_certificate(bench, slots, row)
   is_holding = false
   c:release(HELD)
   if not c:await(function() return has_stepped end, get_hold_seconds(bench)) then return {} end
-  local text = "replica %d received this certificate, but took its next protocol step only after it also got the %s votes"
+  local text =
+    "replica %d received this certificate, but took its next protocol step only after it also got the %s votes"
   return { contradiction = text:format(victim, row.phase) }
 end
 

@@ -165,7 +165,10 @@ function entry.attempt(c, q)
   if s.has_moved_on and s:recover() == "recovered" and shows_step(c) then return "prompt", s end
   return "unasked",
     s,
-    { reason = "turncoat", text = "no reaction of the replica showed whether it follows a new view, also a genuine one" }
+    {
+      reason = "turncoat",
+      text = "no reaction of the replica showed whether it follows a new view, also a genuine one",
+    }
 end
 
 return entry

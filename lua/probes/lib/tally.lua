@@ -292,7 +292,10 @@ local function judge_twin(s, q, b, outcome)
     stagings[q.series] = NEXT_STAGING[staging or "usual"]
     return "again",
       s,
-      { reason = "description", text = "the replica needs more for this protocol step than the quorum of the protocol file" }
+      {
+        reason = "description",
+        text = "the replica needs more for this protocol step than the quorum of the protocol file",
+      }
   end
   if staging and (outcome == "early" or staging == "untouched" and outcome ~= "never") then
     stagings[q.series] = nil

@@ -195,7 +195,8 @@ local function judge(c, q, s, outcome, doubt, details)
     return "stuck", details
   end
   if outcome == "never" and doubt and s.must_step and not s.loss then
-    details.text, details.alone = "after the invalid message, a quorum of valid votes no longer led to its reaction", true
+    details.text, details.alone =
+      "after the invalid message, a quorum of valid votes no longer led to its reaction", true
     return "stuck", details
   end
   if outcome == "slow" then return outcome, details end
