@@ -116,7 +116,7 @@ local function report(options, setup, written, is_done)
   local exit = host.verdict(1, #doubts + (is_complete and 0 or 1), #lists.filter(doubts, "is_violation"))
   if exit == 0 then
     if lists.find(written.sections, "needs_code") then
-      host.print "The suites leave out the cases that need what is not known. Fill that in, and run turncoat init again."
+      host.print "The suites leave out the cases that need what is unknown. Fill that in, and run turncoat init again."
     end
     host.print(("Wrote %s/%s."):format(options.out, table.concat(written.names, ", ")))
     host.print("Next: turncoat gate " .. options.quoted_out .. "/suite.lua")

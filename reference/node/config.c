@@ -283,7 +283,7 @@ int tc_node_config_read(const char *path, struct tc_node_config *out, struct tc_
     if (rc == 0)
         rc = tc_node_config_parse(path, (const char *)clean.data, out, err);
     free(text);
-    return rc;
+    return rc == TC_ELIMIT && err ? (err->code = TC_EUSAGE) : rc;
 }
 
 /* ---- writing ---- */

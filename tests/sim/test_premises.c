@@ -10,7 +10,8 @@
 
 #define MS UINT64_C(1000000)
 
-/* Runs the attack (with one argument, or NULL) on the scenario's cluster. Its premise must end so. */
+/* Runs the attack (with one argument, or NULL) on the scenario's cluster. Its steps, or without them its premise,
+ * must end so. */
 static void expect_premise(const char *name, const char *attack, const char *argument, enum tc_outcome outcome)
 {
     static struct tc_scenario scenario;
@@ -30,7 +31,8 @@ static void expect_premise(const char *name, const char *attack, const char *arg
         fail_msg("%s", err.text);
     enum tc_outcome found = TC_OUTCOME_COUNT;
     for (size_t i = 0; i < result.summary.claim_count; i++)
-        if (strcmp(result.summary.claims[i].name, "premise") == 0)
+        if (strcmp(result.summary.claims[i].name, "steps") == 0 ||
+            (strcmp(result.summary.claims[i].name, "premise") == 0 && found == TC_OUTCOME_COUNT))
             found = result.summary.claims[i].outcome;
     if (found != outcome || result.effective == 0 || result.summary.status == TC_VIOLATED ||
         (outcome == TC_OPEN && result.summary.exit_code != 3))

@@ -198,7 +198,7 @@ static void test_broken_keys_are_rejected(void **state)
     assert_int_equal(tc_key_read(path, out, NULL), TC_EUSAGE);
     struct tc_error err = {0};
     assert_int_equal(tc_key_read(in_dir("."), out, &err), TC_EKEY); /* its mode is not what is wrong */
-    assert_non_null(strstr(err.text, "expected a file"));
+    assert_non_null(strstr(err.text, "Is a directory"));
 }
 
 static void save(const char *path, const char *text, size_t len)

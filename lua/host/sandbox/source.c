@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* Takes the last two parts of the path, which identify the file and are short enough that Lua does not cut them. */
 static void set_chunk(struct tc_source *source)
@@ -184,10 +185,13 @@ int tc_source_scan(struct tc_source *source, struct tc_error *err)
     return 0;
 }
 
-static int remove_marks(struct tc_source *source, struct tc_error *err)
+static int read_text(struct tc_source *source, struct tc_error *err)
 {
+    int rc = tc_files_load(source->path, TC_SOURCE_MAX, &source->text, &source->len, err);
+    if (rc < 0)
+        return rc;
     struct tc_slice clean = {(const uint8_t *)source->text, source->len};
-    const int rc = tc_clean(source->path, &clean, err);
+    rc = tc_clean(source->path, &clean, err);
     memmove(source->text, clean.data, clean.len);
     source->len = clean.len;
     return rc;
@@ -203,7 +207,6 @@ static bool is_yaml(const char *path)
 static int name_compose_file(struct tc_source *source, struct tc_error *err)
 {
     const size_t size = 4 * sizeof source->path + 64;
-    free(source->text);
     source->text = malloc(size);
     if (!source->text)
         return tc_error_set(err, TC_EMEMORY, "%s: out of memory", source->path);
@@ -219,9 +222,8 @@ int tc_source_read(const char *path, struct tc_source *source, struct tc_error *
     *source = (struct tc_source){0};
     if ((size_t)snprintf(source->path, sizeof source->path, "%s", path) >= sizeof source->path)
         return tc_error_set(err, TC_EUSAGE, "%.100s…: path longer than %zu bytes", path, sizeof source->path - 1);
-    int rc = tc_files_load(path, TC_SOURCE_MAX, &source->text, &source->len, err);
-    if (rc == 0)
-        rc = is_yaml(path) ? name_compose_file(source, err) : remove_marks(source, err);
+    const bool is_compose = is_yaml(path) && access(path, R_OK) == 0;
+    const int rc = is_compose ? name_compose_file(source, err) : read_text(source, err);
     return rc ? rc : tc_source_scan(source, err);
 }
 

@@ -41,7 +41,18 @@ static size_t read_hex_digest(struct tc_slice text, uint8_t out[static TC_DIGEST
     return has_size && tc_hex_read(digits.data, out, size) ? size : 0;
 }
 
-/* libsodium refuses bits that are left over, with which two texts would be one value. */
+/* Like the decoders of most replicas, it ignores the bits that are left over. Nettle would skip blanks too. */
+static bool decode_base64(struct tc_slice text, struct base64_decode_ctx *state, uint8_t *out, size_t *len)
+{
+    while (text.len > 0 && text.data[text.len - 1] == '=')
+        text.len--;
+    if (has_any(text, "-_"))
+        base64url_decode_init(state);
+    else
+        base64_decode_init(state);
+    return base64_decode_update(state, len, out, text.len, (const char *)text.data) && !has_any(text, " \t\n\v\f\r");
+}
+
 static size_t read_base64_digest(struct tc_slice text, uint8_t out[static TC_DIGEST_MAX])
 {
     size_t len = text.len;
@@ -49,12 +60,12 @@ static size_t read_base64_digest(struct tc_slice text, uint8_t out[static TC_DIG
         len--;
     const size_t size = len * 3 / 4;
     const bool is_padded = len < text.len && text.len % 4 == 0 && size >= TC_LISTED_MIN && size <= TC_DIGEST_MAX;
-    if ((!is_usual_size(size) && !is_padded) || text.len - len > 2)
+    if ((!is_usual_size(size) && !is_padded) || text.len - len > 2 || len % 4 == 1)
         return 0;
-    const int variant =
-        has_any(text, "-_") ? sodium_base64_VARIANT_URLSAFE_NO_PADDING : sodium_base64_VARIANT_ORIGINAL_NO_PADDING;
-    return sodium_base642bin(out, TC_DIGEST_MAX, (const char *)text.data, len, NULL, NULL, NULL, variant) == 0 ? size
-                                                                                                               : 0;
+    struct base64_decode_ctx state;
+    const bool is_decoded = decode_base64(text, &state, out, &len);
+    /* If bits were left over, two texts would be one value. */
+    return is_decoded && state.word % (1U << state.bits) == 0 && len == size ? size : 0;
 }
 
 static enum form find_form(struct tc_slice bytes)
@@ -182,27 +193,15 @@ int tc_text_encode(struct tc_slice bytes, bool in_hex, struct tc_arena *arena, s
     return tc_text_encode_like(bytes, in_hex, (struct tc_slice){NULL, 0}, arena, text);
 }
 
-/* Like the decoders of most replicas, it ignores the bits that are left over. Nettle would skip blanks too. */
-static bool decode_base64(struct tc_slice text, uint8_t *out, size_t *len)
-{
-    struct base64_decode_ctx state;
-    while (text.len > 0 && text.data[text.len - 1] == '=')
-        text.len--;
-    if (has_any(text, "-_"))
-        base64url_decode_init(&state);
-    else
-        base64_decode_init(&state);
-    return !has_any(text, " \t\n\v\f\r") && base64_decode_update(&state, len, out, text.len, (const char *)text.data);
-}
-
 int tc_text_decode(struct tc_slice text, bool in_hex, struct tc_arena *arena, struct tc_slice *bytes)
 {
     uint8_t *out = tc_arena_alloc(arena, text.len + 1);
     const struct tc_slice digits = skip_0x(text);
     size_t len = digits.len / 2;
+    struct base64_decode_ctx state;
     if (!out)
         return TC_ELIMIT;
-    if (in_hex ? digits.len % 2 != 0 || !tc_hex_read(digits.data, out, len) : !decode_base64(text, out, &len))
+    if (in_hex ? digits.len % 2 != 0 || !tc_hex_read(digits.data, out, len) : !decode_base64(text, &state, out, &len))
         return TC_EMALFORMED;
     *bytes = (struct tc_slice){out, len};
     return 0;

@@ -36,7 +36,7 @@ static int read_bundle(const char *path, const char *password, bool needs_secret
     size_t size;
     int result = tc_files_load(path, FILE_MAX, &data, &size, err);
     if (result < 0)
-        return result;
+        return err ? (err->code = TC_EUSAGE) : TC_EUSAGE;
     result = tc_bundle_read((struct tc_slice){(uint8_t *)data, size}, password, needs_secret, out, err);
     OPENSSL_cleanse(data, size);
     free(data);
