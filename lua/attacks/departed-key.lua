@@ -13,24 +13,25 @@ return attack "departed-key" {
   expect   = { safety = true, liveness = true },
   verdict  = "holds  agreement  neither half has a quorum",
 
-  run = function(c, a)
-    local lasts = a.lasts * c.view_timeout
-    local function has_left() return c:power(a.by) == 0 end
-    c:given { "vote", sequence = "any", where = has_left, within = math.min(lasts, 3600) }
-    local side = c:split(c:others(), 1 / 2)
-    local function is_across(m) return m.from == a.by or m.to == a.by or side[m.from] ~= side[m.to] end
-    local cut = c:drop { from = c.replicas, to = c.replicas, where = is_across }
-    premise_open(c, "no replica voted while the halves were apart")
-    c:intercept(function(_, m)
-      local is_vote = (m.kind == "vote" or m.kind == "view_change") and is_own(m)
-      if not is_vote or m.to >= c.n or is_across(m) then return end
+  on_start = function(c, a)
+    premise_open(c, "replica %d did not leave the cluster", a.by)
+  end,
+
+  on_message = function(c, m, a)
+    local s = c.state
+    if m.from >= c.n or m.to >= c.n or s.is_over then return end
+    if not s.side then
+      if m.kind ~= "vote" or c:power(a.by) > 0 then return end
+      s.side = c:split(c:others(), 1 / 2)
+      c:prolong(a.lasts * c.view_timeout)
+      c:after(a.lasts * c.view_timeout, function() s.is_over = true end)
+    end
+    if m.from == a.by or m.to == a.by or s.side[m.from] ~= s.side[m.to] then return drop("between the halves") end
+    if (m.kind == "vote" or m.kind == "view_change") and is_own(m) then
       local copy = m:sign(a.by)
       c:send(copy, { from = a.by, to = m.to })
       c:send(copy, { from = a.by, to = m.from }) -- which may collect them itself
       premise_shown(c, "replica %d signed in epoch %d, although it was no longer a member", a.by, m.epoch)
-    end)
-    c:await(lasts)
-    c:intercept(nil)
-    c:heal(cut)
+    end
   end,
 }
