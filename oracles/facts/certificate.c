@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agreement.h"
+#include "proxy/protocol/fields.h"
 
 /* The message with the certificates to count. A new view has hundreds of statements with dozens of certificates. If
  * `nested`, each statement follows what it is part of (as decoders order them), so that the search for a certificate's
@@ -21,6 +22,7 @@ struct count {
     struct tc_nodeset members;                    /* distinct members with a valid signature */
     struct tc_nodeset unverified;                 /* members with a statement that is neither valid nor invalid */
     uint32_t nameless;                            /* statements of a row that does not read the signer */
+    uint32_t total, unread;                       /* statements; those of them whose row fits none of their fields */
     bool undecided;                               /* a key or the budget was missing */
     bool has_strangers;                           /* a signer is no replica of the cluster file */
     bool has_repeated, has_forged, has_unrelated; /* why other statements did not count */
@@ -76,8 +78,10 @@ static bool has_enough_members(const struct count *count, const struct tc_statem
         return true;
     struct tc_nodeset possible = count->members;
     tc_nodeset_union(&possible, &count->unverified);
+    /* If no statement can be read, the row is wrong. Beside one that can, the others are padding. */
+    const uint32_t nameless = count->total > 0 && count->unread == count->total ? count->total : count->nameless;
     if (tc_is_quorum_for(protocol, env, &possible, s) ||
-        (count->nameless > 0 && (env->powers || tc_nodeset_count(&possible) + count->nameless >= quorum))) {
+        (nameless > 0 && (env->powers || tc_nodeset_count(&possible) + nameless >= quorum))) {
         flaw->undecided |= count->undecided;
         flaw->unsigned_count += !count->undecided;
         return true;
@@ -106,6 +110,17 @@ static bool has_enough_members(const struct count *count, const struct tc_statem
     return false;
 }
 
+/* Whether it has fields, and its row fits none of them. */
+static bool is_unread(const struct tc_statement *s)
+{
+    if (s->signer != TC_NODE_NONE || s->view != 0 || s->sequence != 0 || s->value.state == TC_VALUE_BYTES)
+        return false;
+    for (size_t i = 0; s->fields.base && i < tc_fields_count(s->fields); i++)
+        if (tc_fields_length(s->fields, tc_fields_name(s->fields, i)) > 0)
+            return true;
+    return false;
+}
+
 /* Counts `s` as a member unless it is for something else than `what`. A part that only one of them has is no
  * difference where a row may lack it. */
 static void count_if_same(struct count *count, const struct tc_statement *s, const struct tc_statement *what)
@@ -120,10 +135,9 @@ static void count_if_same(struct count *count, const struct tc_statement *s, con
     const bool has_same_rest =
         by_view || (s->epoch == what->epoch && (lacks_sequence || s->sequence == what->sequence) &&
                     (lacks_value || tc_values_equal(&s->value, &what->value)));
-    /* Its row fits none of its fields, so it may be for anything. */
-    const bool is_blank = has_partial_rows && s->signer == TC_NODE_NONE && s->view == 0 && s->sequence == 0 &&
-                          s->value.state != TC_VALUE_BYTES;
-    if ((has_same_view && has_same_rest) || is_blank)
+    count->total++;
+    count->unread += has_partial_rows && is_unread(s);
+    if (has_same_view && has_same_rest)
         count_member(count, s, !lacks_view && !lacks_sequence && !lacks_value);
     else
         count->has_unrelated = true;

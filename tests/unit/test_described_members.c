@@ -151,6 +151,8 @@ static void test_votes_that_their_row_cannot_read_accuse_no_sender(void **state)
     open_run(4, "says = { " WRAPPED_VOTE ", q = certificate('commit', { " SLOT ", carries = { ['by[]'] = 'c' } }) }");
     assert_false(is_flawed("{'t':'q','v':0,'s':2,'x':'a','by':" BARE_VOTES "}"));
     assert_true(is_flawed("{'t':'q','v':0,'s':2,'x':'a','by':[{'w':{'v':0,'s':2,'x':'a','n':0}}]}"));
+    assert_true(is_flawed("{'t':'q','v':0,'s':2,'x':'a','by':[{'w':{'v':0,'s':2,'x':'a','n':0}},{'z':1},{'z':2}]}"));
+    assert_true(is_flawed("{'t':'q','v':0,'s':2,'x':'a','by':[{'w':{'v':0,'s':2,'x':'a','n':0}},{},{}]}"));
 }
 
 static void test_a_vote_loses_its_wrapper_in_a_certificate(void **state)
