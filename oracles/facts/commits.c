@@ -3,6 +3,8 @@
 #include "oracles.h"
 #include "proxy/base/bytes.h"
 
+#define OMITTED_MIN 8 /* bytes that a shortened digest lacks at least */
+
 /* A peer may pass on any bytes. The votes for its own decision the witness has verified itself. */
 static struct tc_nodeset list_verified(const struct tc_oracle_env *env, struct tc_slot *slot, uint8_t column,
                                        uint8_t value)
@@ -36,6 +38,18 @@ static void report_other_commit(const struct tc_oracle_env *env, const struct tc
     env->report(env->judge, &f);
 }
 
+/* Whether `logged` may be `digest` as a log shortens it. It stays so if the line is read before the proposal. */
+static bool may_be_shortened(const struct tc_value *logged, const struct tc_value *digest)
+{
+    size_t omitted = 0;
+    for (size_t i = 0; i < TC_VALUE_SIZE; i++) {
+        if (logged->bytes[i] != 0 && logged->bytes[i] != digest->bytes[i])
+            return false;
+        omitted += logged->bytes[i] != digest->bytes[i];
+    }
+    return omitted >= OMITTED_MIN;
+}
+
 /* True if the slot has a commit for the executed value. */
 static bool compare_slot(const struct tc_oracle_env *env, const struct tc_observation *execution, struct tc_slot *slot,
                          uint8_t column)
@@ -43,7 +57,8 @@ static bool compare_slot(const struct tc_oracle_env *env, const struct tc_observ
     bool is_confirmed = false;
     for (uint8_t value = 0; value < slot->value_count; value++) {
         const bool is_executed = tc_values_equal(&slot->values[value], &execution->executed.value);
-        if (slot->values[value].state != TC_VALUE_BYTES)
+        if (slot->values[value].state != TC_VALUE_BYTES ||
+            may_be_shortened(&execution->executed.value, &slot->values[value]))
             continue;
         const struct tc_nodeset signers = is_executed ? tc_votes_signers(env->votes, slot, column, value, false)
                                                       : list_verified(env, slot, column, value);

@@ -312,8 +312,8 @@ static void one_value_for_different_decisions_shows_nothing(void **state)
     }
 }
 
-/* The traitor 0 executes 'a', after so many others have signed `value`. */
-static enum tc_status judge_witness(bool is_witness, uint16_t signers, char value, bool is_forged)
+/* The traitor 0 logs the first `shown` bytes of 'a', after so many others have signed `value`. */
+static enum tc_status judge_witness(bool is_witness, uint16_t signers, char value, bool is_forged, size_t shown)
 {
     struct bench b;
     bench_open(&b, 4, 1, NAME);
@@ -325,17 +325,22 @@ static enum tc_status judge_witness(bool is_witness, uint16_t signers, char valu
             .type = TOY_COMMIT, .sequence = 41, .value = value, .signer = signer, .forged = is_forged && signer == 2};
         bench_message(&b, 1, 0, &s, 1);
     }
-    bench_execute(&b, 0, 0, 41, 'a');
+    struct tc_observation o = {.kind = TC_OBS_EXECUTED,
+                               .executed = {.sequence = 41, .value = toy_value('a'), .origin = TC_EXEC_EXECUTED}};
+    memset(o.executed.value.bytes + shown, 0, TC_VALUE_SIZE - shown);
+    bench_observe(&b, o);
     return bench_verdict(&b, NAME);
 }
 
 static void a_witness_is_compared_with_the_signed_commits(void **state)
 {
-    assert_int_equal(judge_witness(true, 3, 'a', false), TC_HOLDS);
-    assert_int_equal(judge_witness(true, 3, 'b', false), TC_VIOLATED);
-    assert_int_equal(judge_witness(true, 3, 'b', true), TC_INCONCLUSIVE);
-    assert_int_equal(judge_witness(true, 2, 'a', false), TC_INCONCLUSIVE);
-    assert_int_equal(judge_witness(false, 3, 'a', false), TC_INCONCLUSIVE);
+    assert_int_equal(judge_witness(true, 3, 'a', false, TC_VALUE_SIZE), TC_HOLDS);
+    assert_int_equal(judge_witness(true, 3, 'b', false, TC_VALUE_SIZE), TC_VIOLATED);
+    assert_int_equal(judge_witness(true, 3, 'b', true, TC_VALUE_SIZE), TC_INCONCLUSIVE);
+    assert_int_equal(judge_witness(true, 2, 'a', false, TC_VALUE_SIZE), TC_INCONCLUSIVE);
+    assert_int_equal(judge_witness(false, 3, 'a', false, TC_VALUE_SIZE), TC_INCONCLUSIVE);
+    assert_int_equal(judge_witness(true, 3, 'a', false, 6), TC_INCONCLUSIVE);
+    assert_int_equal(judge_witness(true, 3, 'b', false, 6), TC_VIOLATED);
 }
 
 int main(void)
