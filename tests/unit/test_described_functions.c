@@ -179,6 +179,14 @@ static void votes_name_digests_of_any_length_in_their_own_form(void **state)
                    "\"" A32 A32 "\"", "\"#" B32 B32 "\"", "\"#" A32 A32 "\"");
 }
 
+static void text_beyond_ascii_is_no_base64(void **state)
+{
+    struct tc_described *p = describe_with(LINES "type = 't', says = { p = propose { view = 'v', value = 'x' } }");
+    const struct tc_message a = decode_from(&p->base, slice_of("{\"t\":\"p\",\"v\":1,\"x\":\"转账给张三一百A\"}\n"), 0);
+    const struct tc_message b = decode_from(&p->base, slice_of("{\"t\":\"p\",\"v\":1,\"x\":\"转账给李四九万A\"}\n"), 0);
+    assert_memory_not_equal(a.statements[0].value.bytes, b.statements[0].value.bytes, TC_VALUE_SIZE);
+}
+
 static void a_signature_may_be_a_list_of_bytes(void **state)
 {
     const struct tc_protocol *p =
@@ -385,6 +393,7 @@ int main(void)
         cmocka_unit_test(decode_may_unwrap_for_the_schema),
         cmocka_unit_test(the_type_may_be_the_only_key),
         cmocka_unit_test(votes_name_digests_of_any_length_in_their_own_form),
+        cmocka_unit_test(text_beyond_ascii_is_no_base64),
         cmocka_unit_test(a_signature_may_be_a_list_of_bytes),
         cmocka_unit_test(a_new_signature_keeps_the_alphabet_and_padding_of_base64),
         cmocka_unit_test(a_failure_names_the_function_and_the_bytes),

@@ -1,6 +1,5 @@
 #include "files.h"
 
-#include "proxy/base/array.h"
 #include "proxy/base/order.h"
 #include "proxy/base/words.h"
 
@@ -67,6 +66,14 @@ ssize_t tc_files_read_text(const char *path, char *text, size_t size)
     return len;
 }
 
+/* A file may hold a key. */
+static void discard(char *text, size_t len)
+{
+    if (text)
+        explicit_bzero(text, len);
+    free(text);
+}
+
 /* 0, or errno. It stops once it has more than `size_max` bytes. */
 static int read_rest(int fd, size_t size_max, char **text, size_t *len)
 {
@@ -76,8 +83,16 @@ static int read_rest(int fd, size_t size_max, char **text, size_t *len)
         return errno;
     const size_t expected = tc_min((size_t)st.st_size, size_max);
     for (ssize_t got = 1; got > 0 && *len <= size_max; *len += (size_t)got) {
-        if (!TC_RESERVE(*text, capacity, tc_max(expected, *len) + 4096))
-            return ENOMEM;
+        if (*len + 1 >= capacity) {
+            capacity = tc_max(expected, 2 * *len) + 4096;
+            char *larger = malloc(capacity);
+            if (!larger)
+                return ENOMEM;
+            if (*text)
+                memcpy(larger, *text, *len);
+            discard(*text, *len);
+            *text = larger;
+        }
         if ((got = TEMP_FAILURE_RETRY(read(fd, *text + *len, capacity - *len - 1))) < 0)
             return errno;
     }
@@ -94,7 +109,7 @@ int tc_files_load(const char *path, size_t size_max, char **text, size_t *len, s
     tc_files_close(fd);
     if (reason == 0 && *len <= size_max)
         return 0;
-    free(*text);
+    discard(*text, *len);
     *text = NULL;
     *len = 0;
     if (reason == 0)

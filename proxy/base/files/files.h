@@ -76,7 +76,7 @@ ssize_t tc_files_read(const char *path, void *bytes, size_t size);
 ssize_t tc_files_read_text(const char *path, char *text, size_t size);
 
 /* Reads a whole file or pipe of at most `size_max` bytes, and puts a NUL behind them. The caller frees *text, which is
- * NULL after an error. A regular file is read into one allocation, so that no copy of a key stays in freed memory.
+ * NULL after an error. No copy of a key stays in freed memory.
  * TC_ENOT_FOUND if there is no such file, and TC_ELIMIT. */
 int tc_files_load(const char *path, size_t size_max, char **text, size_t *len, struct tc_error *err);
 
