@@ -9,6 +9,7 @@ return attack "oversized-part-set" {
   tags     = { "robustness", "limits" },
   kinds    = { "propose" },
   protocols = { "cometbft" },
+  punishable = false, -- CometBFT punishes only votes
   args     = {
     traitor = { -1, "the proposer (-1: the first replica that can be a traitor)", min = -1 },
     victim  = { -1, "the peer that receives the proposal (-1: the traitor's next peer)" },
