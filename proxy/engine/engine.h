@@ -187,7 +187,7 @@ struct tc_engine_config {
     uint64_t latency_ns;       /* the most that the world adds to a message after the engine has sent it */
     uint64_t start_time_ns;    /* that a replica needs to start; 0: not known */
     bool measures_start;       /* the time until the first phase takes its place */
-    size_t lane_budget_bytes;  /* per lane, scheduled and queued together; 0 = 4 MiB */
+    size_t lane_budget_bytes;  /* may wait on one lane, see apply_back_pressure; 0 = 4 MiB */
     size_t schedule_items_max; /* 0 = 1 Mi */
     size_t schedule_bytes_max; /* 0 = 256 MiB */
 };

@@ -445,22 +445,33 @@ static bool forward_fin(struct tc_engine *e, uint32_t conn, struct tc_pair *pair
 
 /* ---- back-pressure ---- */
 
+/* One delayed block can be larger than a lane's budget. What an attack delays or holds therefore counts only once all
+ * lanes together fill half of the schedule. The other half leaves room for the lanes that have not reached their
+ * budget. A stopped lane waits for a quarter, so that it does not stop again after each read. */
+static bool has_shared_room(const struct tc_engine *e, const struct tc_lane *lane)
+{
+    const size_t shared = e->config.schedule_bytes_max / (lane->stopped ? 4 : 2);
+    return tc_schedule_bytes(e->schedule) + e->held_bytes < shared;
+}
+
 /* Stops and resumes reading by the bytes that wait. An incomplete frame counts, but does not stop reading by itself,
  * since the rest of it must still arrive. */
 static void apply_back_pressure(struct tc_engine *e, uint32_t conn, const struct tc_pair *pair, struct tc_lane *lane)
 {
-    const size_t blocked = lane->chunks_held > 0 ? lane->held : 0; /* holds up what follows it */
+    const bool is_shared = has_shared_room(e, lane);
+    const size_t held = is_shared ? 0 : lane->held;
+    const size_t blocked = lane->chunks_held > 0 ? held : 0; /* holds up what follows it */
     const size_t scheduled = tc_schedule_lane_bytes(e->schedule, conn + 1);
-    const size_t waiting = scheduled + lane->queued + blocked;
+    const size_t waiting = (is_shared ? 0 : scheduled) + lane->queued + blocked;
     const size_t drains = waiting + (pair->dialled ? 0 : lane->in_len);
-    const size_t used = waiting + lane->in_len + lane->held - blocked;
+    const size_t used = waiting + lane->in_len + held - blocked;
     size_t budget = e->config.lane_budget_bytes;
     if (!lane->stopped && drains > 0 && used >= budget) {
         lane->stopped = true;
         tc_engine_add_action(e, TC_ACT_STOP_READ)->conn = conn;
         /* Bytes that wait only for a slow receiver would wait in the sender without turncoat: no bound of turncoat's
          * was reached. */
-        if (waiting > lane->queued || lane->held > 0 || !pair->dialled)
+        if (waiting > lane->queued || held > 0 || !pair->dialled)
             tc_engine_overflow(e, lane->from, lane->to, "lane budget: reading stopped");
         /* Copies and added messages are no fault of their link, until they hold up what its sender writes. */
         if (scheduled > 0 && lane->from != TC_NODE_NONE && lane->to != TC_NODE_NONE)

@@ -13,6 +13,7 @@ static void begin_raw(struct fixture *f, struct tc_verdict verdict)
     given = verdict;
     f->answer = answer;
     f->config.lane_budget_bytes = BUDGET;
+    f->config.schedule_bytes_max = 2 * BUDGET;
     fixture_start(f);
     accept_pair(f, 0, 1, 2);
     dialled(f, 0);

@@ -110,6 +110,7 @@ static void test_duplicates_that_fill_the_lane(void **state)
         struct fixture f;
         fixture_init(&f);
         f.config.lane_budget_bytes = 1000;
+        f.config.schedule_bytes_max = 2000;
         f.answer = answer;
         match = "P";
         planned_op_count = 0;
@@ -120,6 +121,31 @@ static void test_duplicates_that_fill_the_lane(void **state)
         assert_int_equal(tc_engine_faults(f.e)->healed_ns == TC_NEVER_NS, copies == 200);
         fixture_end(&f);
     }
+}
+
+/* A block may be larger than the budget of its lane. Its sender is read on until half of the schedule is full. */
+static void test_a_delay_may_exceed_the_budget_of_its_lane(void **state)
+{
+    enum { FRAME_BYTES = 6, FRAMES_SHARED = 100 };
+    struct fixture f;
+    fixture_init(&f);
+    f.config.lane_budget_bytes = (size_t)10 * FRAME_BYTES;
+    f.config.schedule_bytes_max = (size_t)2 * FRAMES_SHARED * FRAME_BYTES;
+    f.answer = answer;
+    match = "P";
+    planned_op_count = 0;
+    given = (struct tc_verdict){.verb = TC_DELAY, .delay_ns = 10 * MS};
+    attack_on_link(&f, 0, 0, 1);
+    for (int i = 1; i <= FRAMES_SHARED; i++) {
+        clear_trace(&f);
+        receive(&f, 0, "P001");
+        assert_int_equal(strstr(f.trace, "stop_read 0") != NULL, i == FRAMES_SHARED);
+        assert_int_equal(tc_engine_stats(f.e)->overflows, i == FRAMES_SHARED);
+    }
+    clear_trace(&f);
+    timer_at(&f, 10 * MS);
+    assert_non_null(strstr(f.trace, "resume_read 0"));
+    fixture_end(&f);
 }
 
 static void test_reorder(void **state)
@@ -477,6 +503,7 @@ int main(void)
         cmocka_unit_test(test_duplicate),
         cmocka_unit_test(test_duplicate_spread),
         cmocka_unit_test(test_duplicates_that_fill_the_lane),
+        cmocka_unit_test(test_a_delay_may_exceed_the_budget_of_its_lane),
         cmocka_unit_test(test_reorder),
         cmocka_unit_test(test_replace),
         cmocka_unit_test(test_replacement_by_the_same_frame_has_no_effect),
