@@ -1,15 +1,18 @@
 /* Guesses the key files of a program that turncoat does not know. A candidate has "key" or "secret" in its path. It is
  * named by an argument or a variable, or lies near the working directory or in a mounted volume. A candidate of the
- * first replica fits if each replica has another content at the same path, or at that path with its own number. */
+ * first replica fits if each replica has another content at the same path, or at that path with its own number or
+ * name. */
 #include "internal.h"
 #include "proxy/base/order.h"
 #include "proxy/base/random.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define DIGITS      "0123456789"
+#define NAME_BYTES  DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define ROW_SIZE    32768
 #define KEY_SIZE    16384 /* bytes; a longer file is no key */
 #define DEPTH_MAX   2
@@ -19,6 +22,14 @@
 struct search {
     struct tc_discovered_cluster *cluster;
     uint32_t folders, tries;
+    char names[TC_REPLICAS_MAX][TC_NAME_MAX]; /* see find_name */
+};
+
+/* The part of the first replica's path that differs among the replicas. */
+struct pattern {
+    const char *path;
+    const char *part; /* within `path` */
+    enum { PART_NONE, PART_NUMBER, PART_NAME } kind;
 };
 
 static bool may_be_key(const char *path)
@@ -33,23 +44,44 @@ static bool may_be_key(const char *path)
     return strcasestr(tail, "key") || strcasestr(tail, "secret");
 }
 
-/* Writes the path of a replica: that of the first one, with the replica's id added to the number at `digits`. */
-static void write_path(const char *first, const char *digits, size_t id, char path[static TC_PATH_MAX])
+/* The first word in which a replica's arguments differ from the next one's, as "alpha" in testnet/alpha.toml. */
+static void find_name(struct search *search, size_t id, char own[static ROW_SIZE])
 {
-    const size_t len = digits ? strspn(digits, DIGITS) : 0;
-    if (digits)
-        (void)snprintf(path, TC_PATH_MAX, "%.*s%0*llu%s", (int)(digits - first), first, (int)len,
-                       strtoull(digits, NULL, 10) + id, digits + len);
-    else
-        (void)snprintf(path, TC_PATH_MAX, "%s", first);
+    char next[ROW_SIZE];
+    const struct tc_discovered_replica *replicas = search->cluster->replicas;
+    const size_t next_id = (id + 1) % search->cluster->replica_count;
+    const size_t own_len = tc_inspected_text(&replicas[id].inspected, TC_PROCESS_ARGUMENTS, own, ROW_SIZE);
+    const size_t next_len = tc_inspected_text(&replicas[next_id].inspected, TC_PROCESS_ARGUMENTS, next, ROW_SIZE);
+    size_t word = 0;
+    for (size_t at = 0; at < tc_min(own_len, next_len) && own[at] == next[at]; at++)
+        if (!isalnum((unsigned char)own[at]))
+            word = at + 1;
+    const int len = word < own_len ? (int)strspn(own + word, NAME_BYTES) : 0;
+    (void)snprintf(search->names[id], sizeof search->names[id], "%.*s", len, own + word);
 }
 
-static bool try_pattern(struct tc_discovered_cluster *cluster, const char *first, const char *digits)
+/* Writes the path of a replica: that of the first one, with the replica's name, or with its id added to the number. */
+static void write_path(const struct search *search, struct pattern pattern, size_t id, char path[static TC_PATH_MAX])
 {
+    const int before = (int)(pattern.part - pattern.path);
+    const size_t digits = strspn(pattern.part, DIGITS);
+    if (pattern.kind == PART_NUMBER)
+        (void)snprintf(path, TC_PATH_MAX, "%.*s%0*llu%s", before, pattern.path, (int)digits,
+                       strtoull(pattern.part, NULL, 10) + id, pattern.part + digits);
+    else if (pattern.kind == PART_NAME)
+        (void)snprintf(path, TC_PATH_MAX, "%.*s%s%s", before, pattern.path, search->names[id],
+                       pattern.part + strlen(search->names[0]));
+    else
+        (void)snprintf(path, TC_PATH_MAX, "%s", pattern.path);
+}
+
+static bool try_pattern(const struct search *search, struct pattern pattern)
+{
+    struct tc_discovered_cluster *cluster = search->cluster;
     uint64_t sums[TC_REPLICAS_MAX];
     char path[TC_PATH_MAX], bytes[KEY_SIZE];
     for (size_t id = 0; id < cluster->replica_count; id++) {
-        write_path(first, digits, id, path);
+        write_path(search, pattern, id, path);
         const struct tc_process_question question = {TC_PROCESS_FILE, path, 0};
         const ssize_t len = tc_inspected_read(&cluster->replicas[id].inspected, &question, bytes, sizeof bytes);
         sums[id] = tc_random_mix_bytes(0, (struct tc_slice){(const uint8_t *)bytes, len > 0 ? (size_t)len : 0});
@@ -61,7 +93,7 @@ static bool try_pattern(struct tc_discovered_cluster *cluster, const char *first
             return false;
     }
     for (size_t id = 0; id < cluster->replica_count; id++)
-        write_path(first, digits, id, cluster->replicas[id].program.key);
+        write_path(search, pattern, id, cluster->replicas[id].program.key);
     return true;
 }
 
@@ -71,9 +103,13 @@ static bool try_file(struct search *search, const char *path)
     if (!may_be_key(path) || search->tries++ >= TRIES_MAX)
         return false;
     for (const char *at = strpbrk(path, DIGITS); at; at = strpbrk(at + strspn(at, DIGITS), DIGITS))
-        if (strtoull(at, NULL, 10) <= 1 && try_pattern(search->cluster, path, at))
+        if (strtoull(at, NULL, 10) <= 1 && try_pattern(search, (struct pattern){path, at, PART_NUMBER}))
             return true;
-    return try_pattern(search->cluster, path, NULL);
+    const char *name = search->names[0];
+    for (const char *at = name[0] ? strstr(path, name) : NULL; at; at = strstr(at + 1, name))
+        if (try_pattern(search, (struct pattern){path, at, PART_NAME}))
+            return true;
+    return try_pattern(search, (struct pattern){path, path, PART_NONE});
 }
 
 /* The names are sorted, so that node0.key is tried before node1.key. */
@@ -138,6 +174,8 @@ void tc_discovered_guess_keys(struct tc_discovered_cluster *cluster)
     struct search search = {.cluster = cluster};
     const struct tc_discovered_replica *first = cluster->replicas;
     char *row = cluster->remote_count == 0 ? malloc(ROW_SIZE) : NULL;
+    for (size_t id = 0; row && id < cluster->replica_count; id++)
+        find_name(&search, id, row);
     cluster->has_guessed_keys =
         row &&
         (search_named(&search, TC_PROCESS_ARGUMENTS, row) || search_named(&search, TC_PROCESS_ENVIRONMENT, row) ||
