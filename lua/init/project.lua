@@ -3,6 +3,7 @@ local lists, names = require "lists", host.use "names"
 local project = {}
 
 local ENTRIES_MAX, KEYS_MAX, KEY_FILE_MAX = 20000, 600, 256 << 10
+local CHAIN_SCOPES = lists.set { "chain", "network", "cluster" }
 local SKIPPED = lists.set {
   ".",
   "..",
@@ -153,6 +154,8 @@ function project.read(cluster, folder, facts)
   }
 end
 
+local function is_source(file) return SOURCES[file.path:match("%.(%w+)$") or ""] end
+
 ---@class Key
 ---@field name string FILE or FILE#FIELD
 ---@field handle userdata
@@ -176,7 +179,7 @@ function project.list_keys(found, read)
     end
   end
   local files = lists.rank(found.files, function(file)
-    local is_data = file.size > 0 and file.size <= KEY_FILE_MAX and not SOURCES[file.path:match("%.(%w+)$") or ""]
+    local is_data = file.size > 0 and file.size <= KEY_FILE_MAX and not is_source(file)
     return is_data
       and not file.path:find("#")
       and not file.path:find("lock%.%w+$")
@@ -192,6 +195,26 @@ function project.list_keys(found, read)
     end
   end
   return keys
+end
+
+---The values of settings such as `chain_id` in the replicas' command and the project's files. Programs sign such a
+---value with each message, so that a signature is valid on one network only.
+---@param found Project
+---@return string[]
+function project.list_chain_ids(found)
+  local ids, is_secret = {}, lists.set(found.secrets)
+  local function scan(text)
+    for scope, id in text:gmatch("(%f[%a]%a+)[_-]?[Ii][Dd][\"']?[ :=]+b?[\"']?([%w_.-]+)") do
+      if CHAIN_SCOPES[scope:lower()] and not is_secret[id] then ids[#ids + 1] = id end
+    end
+  end
+  scan(table.concat(found.cluster[1].command, " "))
+  local function rank(file) return file.size <= KEY_FILE_MAX and (is_source(file) and 0 or 1) end
+  for _, file in ipairs(lists.first(lists.rank(found.files, rank), KEYS_MAX)) do
+    host.progress("  looking for a chain id")
+    scan(host.read(file.path, KEY_FILE_MAX) or "")
+  end
+  return lists.distinct(ids)
 end
 
 return project

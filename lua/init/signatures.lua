@@ -8,10 +8,11 @@ local signatures = {}
 local TRIES_MAX, KEYS_TRIED, SAMPLES = 40000, 8, 40
 local COSTS = { secp256k1 = 4, ["P-384"] = 16 } -- of one verification, where it is slower than the others
 local WRAPS = { "%s", "sha256(%s)", "hex(sha256(%s))" } -- programs may sign a digest in place of the bytes
+local CHAIN_IDS_TRIED, CHAIN_SEPARATORS = 3, { "", "|", ":", "\n", "\0", " ", "/" }
 
 ---@class Signing
 ---@field scheme { made: string, [integer]: string } as the words of a protocol file make it
----@field wrap string of WRAPS
+---@field wrap string of WRAPS, perhaps with a chain id before the bytes
 ---@field formula Formula
 ---@field into string the field
 ---@field form string of its text
@@ -206,6 +207,25 @@ local function reuse_signing(search, row)
   end
 end
 
+local function make_attempt(key, scheme, wrap)
+  local apply = host.compile("return function(bytes) return " .. wrap:format("bytes") .. " end")
+  return { key = key, scheme = scheme, wrap = wrap, apply = apply }
+end
+
+-- The same attempts with a chain id before the bytes.
+local function list_prefixed(chain_ids, attempts)
+  local prefixed = {}
+  for _, attempt in ipairs(attempts) do
+    for _, id in ipairs(chain_ids) do
+      for _, separator in ipairs(CHAIN_SEPARATORS) do
+        local wrap = attempt.wrap:format(code.quote(id .. separator) .. " .. %s")
+        prefixed[#prefixed + 1] = make_attempt(attempt.key, attempt.scheme, wrap)
+      end
+    end
+  end
+  return prefixed
+end
+
 -- The combinations of key, scheme and wrap that could have made the signature, the likely ones first.
 local function list_attempts(search, example, signature)
   local owner, known, attempts = search.model.keys[example.from], search.known[1], {}
@@ -219,13 +239,8 @@ local function list_attempts(search, example, signature)
   for k, key in ipairs(lists.first(keys, #signature == 32 and #keys or KEYS_TRIED)) do
     for s, scheme in ipairs(key.schemes) do
       for w, wrap in ipairs(WRAPS) do
-        attempts[#attempts + 1] = {
-          key = key,
-          scheme = scheme,
-          wrap = wrap,
-          score = -(k + 2) * (s + 1) * (w + 1),
-          apply = host.compile("return function(bytes) return " .. wrap:format("bytes") .. " end"),
-        }
+        attempts[#attempts + 1] = make_attempt(key, scheme, wrap)
+        attempts[#attempts].score = -(k + 2) * (s + 1) * (w + 1)
       end
     end
   end
@@ -272,17 +287,25 @@ local function search_signing(search, row)
       end)
     end) and found
   end
-  local function try_joins(attempt)
-    left = row.step and TRIES_MAX / 2 or TRIES_MAX / 8
+  local function try_joins(attempt, tries)
+    left = tries
     formulas.visit_joins(example, row.signature, row.step and row.value, function(bytes, describe)
       return try(attempt, bytes, function() return { describe() } end)
     end)
     return found
   end
+  local function try_plain_joins(attempt) return try_joins(attempt, row.step and TRIES_MAX / 2 or TRIES_MAX / 8) end
+  local function try_prefixed()
+    local ids = lists.first(project.list_chain_ids(search.model.project), CHAIN_IDS_TRIED)
+    local likeliest = list_prefixed(ids, lists.first(attempts, 1))
+    return try_simple(list_prefixed(ids, lists.first(attempts, 12)), 100)
+      or lists.find(likeliest, function(attempt) return try_joins(attempt, TRIES_MAX / 16) end) and found
+  end
   return try_simple(lists.first(attempts, 12), #texts)
-    or (attempts[1] and try_joins(attempts[1]))
+    or (attempts[1] and try_plain_joins(attempts[1]))
     or try_simple(attempts, 24)
-    or lists.find({ table.unpack(attempts, 2, 5) }, try_joins) and found
+    or lists.find({ table.unpack(attempts, 2, 5) }, try_plain_joins) and found
+    or attempts[1] and try_prefixed()
 end
 
 -- Where the signed bytes are a field that is made of the others, it must be made again before a changed message is
