@@ -30,13 +30,13 @@ local function merge_copies(run, wire)
     frames.read(wire, run, FRAMES_MAX),
     function(frame) return ("%s %s "):format(frame.is_answer, frame.path) .. frame.before .. frame.content end
   )
-  local list = {}
+  local list, relay_delay = {}, run.latency and 0.9 * run.latency or run.relay_delay
   for _, same in ipairs(copies) do
     local _, by_receiver = lists.group(same, "to")
     for _, sent in ipairs(lists.group(same, function(frame) return frame.from or "client" end)) do
       local message = lists.find(sent, "to") or sent[1]
       local received = message.from and by_receiver[message.from]
-      message.is_relayed = received and run.latency and received[1].time + 0.9 * run.latency <= message.time or false
+      message.is_relayed = received and relay_delay and received[1].time + relay_delay <= message.time or false
       message.run, message.receivers = run, {}
       for _, frame in ipairs(lists.filter(sent, "to")) do
         message.receivers[frame.to] = message.receivers[frame.to] or frame.time

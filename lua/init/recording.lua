@@ -28,6 +28,7 @@ local LINES_MAX, LINE_MAX = 40000, 4000 -- of one replica; bytes
 ---@field dials { to: integer, port: integer }[] the ports of replicas to which other replicas connected
 ---@field lines Line[]
 ---@field latency number? of its links; nil: not known
+---@field relay_delay number? without a latency: bytes that a node sends this long after it received them are relayed
 ---@field report table what the experiment has reported
 
 local function add_sizes(sides) return lists.sum(lists.filter(sides, recording.is_between_replicas), "size") end

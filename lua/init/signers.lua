@@ -40,20 +40,6 @@ local function score_field(row, field)
     - (code.is_within(field, "c.frame") and 1 or 0)
 end
 
-local function is_statement(row) return row.kind == "propose" or row.kind == "vote" end
-
-local function names_replicas(model, row, field)
-  local is_name = lists.set(lists.map(lists.keys(model.called), function(id) return model.called[id] end))
-  return is_statement(row) and lists.all(row.own, function(message) return is_name[message.values[field] or 0] end)
-end
-
--- A capture of a running cluster has no latency that would tell a relayed copy by its time.
-local function mark_relayed(model, row)
-  for _, message in ipairs(is_statement(row) and row.own or {}) do
-    if (message.values[row.signer] or 0) ~= model.called[message.from] then message.is_relayed = true end
-  end
-end
-
 ---Sets `called` of the model, by replica, and `signer` of the rows.
 ---@param model Model
 function signers.find(model)
@@ -82,10 +68,8 @@ function signers.find(model)
       end)
       local is_own = code.depth(field) <= code.depth(best.field) + (is_alike and 0 or 1)
         and not names.suggests(code.leaf(field), "view")
-      local is_signer = share >= 0.8 or field == best.field and names_replicas(model, row, field)
-      return is_evident and is_own and is_signer and score_field(row, field) + (is_alike and 1 or 0)
+      return is_evident and is_own and share >= 0.8 and score_field(row, field) + (is_alike and 1 or 0)
     end)
-    if row.signer == best.field then mark_relayed(model, row) end
   end
 end
 

@@ -17,6 +17,16 @@ local function record(logs)
   return { name = "calm", sides = recording.read_sides(segments, 0), lines = lists.join(lines), report = {} }
 end
 
+-- A capture has no latency that tells a relayed copy from a vote that only has the same bytes. If the messages name
+-- their signers, no two replicas make the same bytes, so each copy is relayed.
+local function outline(found, run)
+  run.relay_delay = 0
+  local model = learn.outline(found, { run })
+  if model.called then return model end
+  run.relay_delay = nil
+  return learn.outline(found, { run })
+end
+
 -- Hands the keys that verify the replicas' signatures to the cluster file.
 local function set_keys(model, folder)
   for id, key in pairs(model.signing and model.keys or {}) do
@@ -39,7 +49,7 @@ return function(options)
     return { command = {}, environment = variables, mounts = {} }
   end)
   cluster.environment, cluster.has_load = {}, true
-  local model = run and learn.outline(project.read(cluster, options.folder, host.use("facts").make_empty()), { run })
+  local model = run and outline(project.read(cluster, options.folder, host.use("facts").make_empty()), run)
   if not model or not model.proposal then
     writer.print_line(
       "not known",

@@ -3,10 +3,12 @@
 requests. An HMAC with the secret KEYn of the file keys.env stands for each signature. The variable HABITS may list:
 
 acks       after a decision, each replica tells the others, which looks like a third phase
+chain      the signed bytes begin with the chain id of the file genesis.json
 double     replica 3 sometimes votes twice, without any fault
 gullible   a backup does not check a proposal's digest, and logs that of the text which it got
 mute       there is a fifth node, and node 2 never votes
 metrics    each replica also listens on a lower port
+relays     the backups pass on the votes of replica 0
 """
 from __future__ import annotations
 
@@ -94,6 +96,9 @@ def decode(data: bytes) -> Message:
 def sign(m: Message) -> str:
     parts = f"{m['of']}:{m['at']}:{m['kind']}".encode()
     text = {"msgpack": parts, "values": json.dumps(m, sort_keys=True, separators=(",", ":")).encode()}.get(DIALECT, encode(m))
+    if "chain" in HABITS:
+        with open("genesis.json") as genesis:
+            text = json.load(genesis)["chainId"].encode() + b":" + text
     return hmac.new(KEYS[m["who"] - 1], text, "sha256").hexdigest()
 
 
@@ -141,6 +146,12 @@ class Replica:
 
     def say(self, kind: str, at: int, of: str, **rest: str) -> None:
         m = {"kind": kind, "who": ME + 1, "at": at, "of": of, **rest}
+        self.broadcast(m)
+        self.receive(m)
+        if "double" in HABITS and ME == 3 and at % 4 == 0 and of == self.offers[at]["of"]:
+            self.say(kind, at, of[::-1])
+
+    def broadcast(self, m: Message) -> None:
         for peer in set() if "mute" in HABITS and ME == 2 else set(range(N)) - {ME}:
             try:
                 if DIALECT == "udp" and peer not in self.links:
@@ -154,9 +165,6 @@ class Replica:
                     self.links.pop(peer).close()
             except OSError:
                 self.links.pop(peer, None)
-        self.receive(m)
-        if "double" in HABITS and ME == 3 and at % 4 == 0 and of == self.offers[at]["of"]:
-            self.say(kind, at, of[::-1])
 
     def propose(self) -> None:
         self.propose_at, text = None, f"pay {self.done + 1}"
@@ -164,6 +172,8 @@ class Replica:
 
     def receive(self, m: Message) -> None:
         at = m["at"]
+        if "relays" in HABITS and ME > 0 and m["who"] == 1 and m["kind"] != "offer" and 1 not in self.votes[m["kind"], at, m["of"]]:
+            self.broadcast(m)
         self.votes[m["kind"], at, m["of"]].add(m["who"])
         digest = hashlib.sha256(m.get("text", "").encode()).hexdigest()
         if m["kind"] == "offer" and m["who"] == 1 and at not in self.offers and (m["of"] == digest or "gullible" in HABITS):
