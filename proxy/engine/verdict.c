@@ -321,20 +321,20 @@ void tc_engine_verdict(struct tc_engine *e, uint32_t conn, struct tc_message *m,
         choose_replacement(m, v, &one);
         v = &one;
     }
+    struct tc_decision d = tc_engine_decide(e, v->verb, m); /* a tape expects one for each verdict, even if refused */
+    d.why = v->why ? v->why : "";
     if (is_vouched_for(e, m, v) && has_effect(m, v)) {
         if (!e->vouched_noted)
             tc_engine_note(e, TC_NOTE_NO_EFFECT, m->from, m->to)->text =
                 e->protocol->authenticates_links
                     ? "the links are authenticated: only the messages of traitors are changed, others pass as they are"
                     : "this protocol does not sign such messages: only those of traitors are changed, others pass as "
-                      "they "
-                      "are";
+                      "they are";
         e->vouched_noted = true;
+        tc_engine_resolve(e, &d);
         tc_engine_forward_message(e, conn, m);
         return;
     }
-    struct tc_decision d = tc_engine_decide(e, v->verb, m);
-    d.why = v->why ? v->why : "";
     const struct tc_lane *lane = tc_engine_lane(e, conn);
     if (!lane || lane->closed) { /* the same call of the script closed the connection, so the verdict has no effect */
         tc_engine_observe_message(e, m, true, false);

@@ -194,6 +194,23 @@ static void test_replacement_by_the_same_frame_has_no_effect(void **state)
     fixture_end(&f);
 }
 
+/* A recording pairs the attack's answers with decisions by their numbers, so a refused one needs a number too. */
+static void test_a_refused_replacement_is_a_decision(void **state)
+{
+    struct fixture f;
+    begin(&f);
+    f.protocol.authenticates_links = true;
+    given = (struct tc_verdict){.verb = TC_REPLACE, .frames = {{(const uint8_t *)"\0\4P002", 6}}, .frame_count = 1};
+    receive(&f, 0, "P001");
+    assert_non_null(strstr(f.trace, "write 1 P001\n"));
+    assert_non_null(strstr(f.trace, "decision 1 replace 0>1"));
+    assert_int_equal(tc_engine_stats(f.e)->effective[TC_REPLACE], 0);
+    given = (struct tc_verdict){.verb = TC_DROP};
+    receive(&f, 0, "P003");
+    assert_non_null(strstr(f.trace, "decision 2 drop 0>1"));
+    fixture_end(&f);
+}
+
 static void test_replace_by_nothing_drops(void **state)
 {
     struct fixture f;
@@ -507,6 +524,7 @@ int main(void)
         cmocka_unit_test(test_reorder),
         cmocka_unit_test(test_replace),
         cmocka_unit_test(test_replacement_by_the_same_frame_has_no_effect),
+        cmocka_unit_test(test_a_refused_replacement_is_a_decision),
         cmocka_unit_test(test_replace_by_nothing_drops),
         cmocka_unit_test(test_a_delayed_replacement_is_copied),
         cmocka_unit_test(test_hold_and_release),

@@ -5,6 +5,7 @@
 #include "proxy/base/nodeset.h"
 #include "reports/virtual.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -223,6 +224,7 @@ void tc_decisions_more(struct tc_buf *out, const struct tc_tape *tape, const str
     const struct tc_tape_item *item = tc_tape_choice(tape, d->id);
     if (!item)
         return;
+    assert(d->verb == (item->kind == TC_TAPE_OP ? item->op->verb : item->verdict.verb));
     add_moment(out, tape, item->moment, item->kind == TC_TAPE_OP);
     if (item->kind == TC_TAPE_OP)
         add_op(out, item->op);
