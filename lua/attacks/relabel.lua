@@ -1,5 +1,12 @@
 local STAGGERED_SLOTS = 4 -- in one of so many slots, one replica is ahead of the others
 
+local function is_signed(c, m)
+  for _, row in ipairs(c.types) do
+    if row.name == m.type then return row.signed end
+  end
+  return false
+end
+
 return attack "relabel" {
   summary  = "Votes are sent again as votes of another voting phase, with the original signature. Replicas must reject "
     .. "these copies.",
@@ -30,8 +37,10 @@ return attack "relabel" {
       return
     end
     -- A copy equals the genuine vote once its signer has cast that, so it shows the bug only at a replica that is ahead.
+    -- A correct replica's unsigned vote is not copied, and delays alone must not make the attack count as carried out.
+    local is_staggered = not c.traitors[1] and is_signed(c, m)
     local slot = m:has("sequence") and m.sequence or m:has("view") and m.view or 1
-    if not c.traitors[1] and slot % STAGGERED_SLOTS == 0 and m.to ~= slot // STAGGERED_SLOTS % c.n then
+    if is_staggered and slot % STAGGERED_SLOTS == 0 and m.to ~= slot // STAGGERED_SLOTS % c.n then
       return delay(2 * c.latency + c.view_timeout / 50, "another replica gets its copies first")
     end
     return replace(m, other, "also as a " .. a.to)
