@@ -154,6 +154,16 @@ static const char *describe_silences(struct tc_run *run, uint64_t now_ns, char t
                            tc_run_silence_ns(&run->checks.silence, &run->session.cluster), text);
 }
 
+/* Whether the attack has faults that another link can make up for, unlike those of a disk or a process. */
+static bool has_attacked_links(struct tc_engine *engine)
+{
+    bool is_asked = false;
+    for (int verb = 0; verb < TC_VERB_COUNT; verb++)
+        is_asked |= tc_engine_stats(engine)->asked[verb] > 0 &&
+                    (tc_action_has(verb, TC_ON_MESSAGE | TC_ON_LINKS) || verb == TC_HANDSHAKE || verb == TC_TWIN);
+    return is_asked && tc_engine_faults(engine)->effective > 0;
+}
+
 /* Opens a claim for each part of the run that was not checked. Returns what the oracles could not read, or NULL. */
 static const char *open_gaps(struct tc_run *run, char partial[static TC_RUN_PARTIAL_MAX])
 {
@@ -170,7 +180,7 @@ static const char *open_gaps(struct tc_run *run, char partial[static TC_RUN_PART
     tc_judge_leave_open(judge, "description", tc_audit_get_failures(run->session.protocol).any);
     if (!run->session.script && !tc_judge_must_stop(judge))
         tc_judge_leave_open(judge, "description", tc_run_description_fault(&run->checks, description));
-    if (tc_engine_faults(run->session.engine)->effective > 0)
+    if (has_attacked_links(run->session.engine))
         tc_judge_leave_open(judge, "description", tc_run_relaying_note(&run->checks.relaying));
     return missing;
 }
