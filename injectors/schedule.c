@@ -293,6 +293,11 @@ bool tc_schedule_stream_busy(const struct tc_schedule *s, uint32_t lane, uint32_
     return lane < s->lane_count && find_stream(&s->lanes[lane], stream);
 }
 
+size_t tc_schedule_items(const struct tc_schedule *s)
+{
+    return s->count;
+}
+
 size_t tc_schedule_bytes(const struct tc_schedule *s)
 {
     return s->bytes;

@@ -50,7 +50,8 @@ void tc_schedule_release(struct tc_schedule *s, struct tc_scheduled *item);
 bool tc_schedule_lane_busy(const struct tc_schedule *s, uint32_t lane);
 size_t tc_schedule_lane_bytes(const struct tc_schedule *s, uint32_t lane);
 
-/* The bytes scheduled on all lanes together. */
+/* The items scheduled on all lanes together, and their bytes. */
+size_t tc_schedule_items(const struct tc_schedule *s);
 size_t tc_schedule_bytes(const struct tc_schedule *s);
 
 /* Drops all items of a lane after its connection was closed; `dropped` (may be NULL) is called for each. */

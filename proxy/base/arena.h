@@ -26,6 +26,12 @@ void tc_arena_free(struct tc_arena *arena);
 /* Releases all allocations but keeps the blocks. O(1). */
 void tc_arena_reset(struct tc_arena *arena);
 
+/* The bytes handed out since the last reset. */
+static inline size_t tc_arena_used(const struct tc_arena *arena)
+{
+    return arena->_total;
+}
+
 /* The slow path of tc_arena_alloc: the current block, or the arena, is full. */
 void *tc_arena_alloc_block(struct tc_arena *arena, size_t size);
 

@@ -43,11 +43,12 @@ static void deliver_item(struct tc_engine *e, const struct tc_scheduled *item)
     tc_engine_update_lane(e, conn);
 }
 
-/* Terminates, because items added meanwhile are due later, except those queued behind items that are due now. */
+/* Terminates, because items added meanwhile are due later, except those queued behind items that are due now. The rest
+ * of a long backlog stays due, so the world makes another step at once. */
 void tc_engine_deliver_due(struct tc_engine *e)
 {
     struct tc_scheduled item;
-    while (tc_schedule_pop(e->schedule, e->now_ns, &item)) {
+    while (tc_arena_used(&e->arena) < TC_STEP_BACKLOG_MAX && tc_schedule_pop(e->schedule, e->now_ns, &item)) {
         if (!keep_item(e, &item)) {
             tc_schedule_release(e->schedule, &item);
             return;

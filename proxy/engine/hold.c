@@ -125,9 +125,9 @@ static bool forward_held(struct tc_engine *e, const struct tc_held *held)
         tc_engine_resolve_pending(e, held->pending, true);
         return false;
     }
-    if (tc_engine_must_wait(e, held->conn, frame)) {
+    if (tc_engine_must_wait(e, held->conn, frame) || tc_arena_used(&e->arena) >= TC_STEP_BACKLOG_MAX) {
         const uint64_t flags = held->is_chunk ? TC_ITEM_RAW : (uint64_t)held->occurrence << 32;
-        bool put = tc_engine_forward_bytes(e, held->conn, frame, flags, held->pending);
+        bool put = tc_engine_queue_bytes(e, held->conn, frame, flags, held->pending);
         if (!put)
             tc_engine_resolve_pending(e, held->pending, true);
         return put;

@@ -17,10 +17,11 @@
 #define TC_LANE_BUDGET_DEFAULT    ((size_t)4 << 20)
 #define TC_SCHEDULE_ITEMS_DEFAULT ((size_t)1 << 20)
 #define TC_SCHEDULE_BYTES_DEFAULT ((size_t)256 << 20)
-#define TC_STEP_ARENA_MAX         TC_MESSAGE_ARENA_MAX /* everything decoded in one step */
-#define TC_WAITING_OPS_MAX        4096                 /* pending decisions on nodes and links */
-#define TC_RULES_MAX              64                   /* attack names of one engine (reloads add more) */
-#define TC_TIMER_LANE             0u                   /* of the schedule; the lane fed by `conn` is conn + 1 */
+#define TC_STEP_ARENA_MAX         TC_MESSAGE_ARENA_MAX     /* everything decoded in one step */
+#define TC_STEP_BACKLOG_MAX       (TC_STEP_ARENA_MAX / 16) /* of that arena; further late messages wait for the next step */
+#define TC_WAITING_OPS_MAX        4096                     /* pending decisions on nodes and links */
+#define TC_RULES_MAX              64                       /* attack names of one engine (reloads add more) */
+#define TC_TIMER_LANE             0u                       /* of the schedule; the lane fed by `conn` is conn + 1 */
 
 /* Flags of scheduled items; the occurrence is in the upper 32 bits. */
 #define TC_ITEM_RAW     1u /* bytes of an unframed lane: not decoded, not observed */
@@ -482,8 +483,8 @@ void tc_engine_lane_flush(struct tc_engine *e, uint32_t conn); /* after a FIN: f
 /* Handles one whole frame that arrived on conn, which feeds `lane`: decodes it, asks the script for a verdict and
  * executes it. */
 void tc_engine_message(struct tc_engine *e, uint32_t conn, struct tc_lane *lane, struct tc_slice frame);
-/* Decodes into the step's arena; NULL if there is no room. Malformed input is not an error. `is_forged`: an attack
- * made the frame, so what cannot be read in it is no mistake of the description. */
+/* Decodes into the step's arena; NULL if there is no room, which is reported as an overflow. Malformed input is not an
+ * error. `is_forged`: an attack made the frame, so what cannot be read in it is no mistake of the description. */
 struct tc_message *tc_engine_decode(struct tc_engine *e, const struct tc_lane *lane, uint32_t conn,
                                     struct tc_slice frame, bool is_forged);
 /* Reports TC_OBS_MESSAGE if config.observe is set and both ends are known; requests a signature check if
@@ -493,6 +494,8 @@ void tc_engine_observe_message(struct tc_engine *e, const struct tc_message *m, 
  * reported. */
 bool tc_engine_forward_bytes(struct tc_engine *e, uint32_t conn, struct tc_slice bytes, uint64_t flags,
                              uint32_t pending);
+/* The same, but always through the schedule. */
+bool tc_engine_queue_bytes(struct tc_engine *e, uint32_t conn, struct tc_slice bytes, uint64_t flags, uint32_t pending);
 
 /* The index, from 0, of this message among those with its key on its link. Different `salt`s count separately. */
 uint32_t tc_engine_occurrence(struct tc_engine *e, const struct tc_message *m, uint64_t salt);

@@ -82,8 +82,10 @@ struct tc_message *tc_engine_decode(struct tc_engine *e, const struct tc_lane *l
                                     struct tc_slice frame, bool is_forged)
 {
     struct tc_message *m = tc_arena_alloc(&e->arena, sizeof *m);
-    if (!m)
+    if (!m) {
+        tc_engine_overflow(e, lane->from, lane->to, "one event needs too much decoding");
         return NULL;
+    }
     is_forged = (is_forged || (e->forgeries && tc_engine_has_forged(e, frame))) && e->protocol->remembers_messages;
     if (is_forged || !e->config.broadcasts || !decode_cached(e, lane, frame, m))
         decode_or_default(e, lane, &e->arena, frame, is_forged, m);
@@ -324,7 +326,6 @@ void tc_engine_message(struct tc_engine *e, uint32_t conn, struct tc_lane *lane,
     e->stats.messages += lane->shows != TC_SHOWS_DELIVERED; /* a capture shows a message twice: count it once */
     struct tc_message *m = tc_engine_decode(e, lane, conn, frame, false);
     if (!m) {
-        tc_engine_overflow(e, lane->from, lane->to, "one event needs too much decoding");
         tc_engine_forward_bytes(e, conn, frame, TC_ITEM_RAW, 0);
         return;
     }
@@ -366,8 +367,7 @@ void tc_engine_message(struct tc_engine *e, uint32_t conn, struct tc_lane *lane,
         tc_engine_verdict(e, conn, m, verdict);
 }
 
-/* Schedules the bytes behind what already waits on the lane. */
-static bool queue_bytes(struct tc_engine *e, uint32_t conn, struct tc_slice bytes, uint64_t flags, uint32_t pending)
+bool tc_engine_queue_bytes(struct tc_engine *e, uint32_t conn, struct tc_slice bytes, uint64_t flags, uint32_t pending)
 {
     int rc = tc_schedule_put_stream(e->schedule, conn + 1, tc_engine_stream(e, conn, bytes), e->now_ns, e->now_ns,
                                     false, bytes, pending, flags);
@@ -384,7 +384,7 @@ bool tc_engine_forward_bytes(struct tc_engine *e, uint32_t conn, struct tc_slice
                              uint32_t pending)
 {
     if (tc_engine_must_wait(e, conn, bytes))
-        return queue_bytes(e, conn, bytes, flags, pending);
+        return tc_engine_queue_bytes(e, conn, bytes, flags, pending);
     tc_engine_write(e, TC_CONN_PEER(conn), bytes);
     return true;
 }
@@ -404,7 +404,7 @@ void tc_engine_forward_message(struct tc_engine *e, uint32_t conn, struct tc_mes
     const bool waits = tc_engine_must_wait(e, conn, m->frame);
     tc_engine_observe_message(e, m, true, !waits);
     if (waits)
-        queue_bytes(e, conn, m->frame, (uint64_t)m->occurrence << 32, 0);
+        tc_engine_queue_bytes(e, conn, m->frame, (uint64_t)m->occurrence << 32, 0);
     else if (m->frame.len > 0)
         tc_engine_write_pair(e, pair, TC_CONN_PEER(conn), m->frame);
 }

@@ -450,8 +450,9 @@ static bool forward_fin(struct tc_engine *e, uint32_t conn, struct tc_pair *pair
  * budget. A stopped lane waits for a quarter, so that it does not stop again after each read. */
 static bool has_shared_room(const struct tc_engine *e, const struct tc_lane *lane)
 {
-    const size_t shared = e->config.schedule_bytes_max / (lane->stopped ? 4 : 2);
-    return tc_schedule_bytes(e->schedule) + e->held_bytes < shared;
+    const size_t parts = lane->stopped ? 4 : 2;
+    return tc_schedule_bytes(e->schedule) + e->held_bytes < e->config.schedule_bytes_max / parts &&
+           tc_schedule_items(e->schedule) + e->held_count < e->config.schedule_items_max / parts;
 }
 
 /* Stops and resumes reading by the bytes that wait. An incomplete frame counts, but does not stop reading by itself,

@@ -148,6 +148,50 @@ static void test_a_delay_may_exceed_the_budget_of_its_lane(void **state)
     fixture_end(&f);
 }
 
+/* Small messages fill the schedule by their number, long before their bytes do. */
+static void test_many_small_messages_stop_their_sender(void **state)
+{
+    struct fixture f;
+    fixture_init(&f);
+    f.config.lane_budget_bytes = 60;
+    f.config.schedule_items_max = 40;
+    f.answer = answer;
+    match = "P";
+    planned_op_count = 0;
+    given = (struct tc_verdict){.verb = TC_DELAY, .delay_ns = 10 * MS};
+    attack_on_link(&f, 0, 0, 1);
+    for (int i = 1; i <= 20; i++) {
+        receive(&f, 0, "P001");
+        assert_int_equal(strstr(f.trace, "stop_read 0") != NULL, i == 20);
+    }
+    fixture_end(&f);
+}
+
+/* One step has no room to decode every backlog. */
+static void test_a_long_backlog_is_delivered_in_several_steps(void **state)
+{
+    enum { MESSAGES = 100000 };
+    static const enum tc_verb verbs[] = {TC_DELAY, TC_HOLD};
+    for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++) {
+        struct fixture f;
+        begin(&f);
+        f.quiet = true;
+        given = (struct tc_verdict){.verb = verbs[i], .delay_ns = 10 * MS, .hold_name = "a"};
+        for (int sent = 0; sent < MESSAGES; sent++)
+            step(&f, (struct tc_event){.kind = TC_EV_BYTES, .bytes = {(const uint8_t *)"\0\4P001", 6}});
+        f.now_ns = 10 * MS;
+        given = (struct tc_verdict){.verb = TC_FORWARD};
+        planned_ops[planned_op_count++] = (struct tc_op){.verb = TC_RELEASE, .name = "a"};
+        receive(&f, 0, "P002");
+        assert_in_range(tc_engine_stats(f.e)->effective[verbs[i]], 1, MESSAGES - 1);
+        while (tc_engine_deadline_ns(f.e) <= f.now_ns)
+            timer_at(&f, f.now_ns);
+        assert_int_equal(tc_engine_stats(f.e)->effective[verbs[i]], MESSAGES);
+        assert_int_equal(tc_engine_stats(f.e)->overflows, 0);
+        fixture_end(&f);
+    }
+}
+
 static void test_reorder(void **state)
 {
     struct fixture f;
@@ -521,6 +565,8 @@ int main(void)
         cmocka_unit_test(test_duplicate_spread),
         cmocka_unit_test(test_duplicates_that_fill_the_lane),
         cmocka_unit_test(test_a_delay_may_exceed_the_budget_of_its_lane),
+        cmocka_unit_test(test_many_small_messages_stop_their_sender),
+        cmocka_unit_test(test_a_long_backlog_is_delivered_in_several_steps),
         cmocka_unit_test(test_reorder),
         cmocka_unit_test(test_replace),
         cmocka_unit_test(test_replacement_by_the_same_frame_has_no_effect),
