@@ -19,6 +19,7 @@ struct counted {
 /* One certificate while it is being counted. */
 struct count {
     const struct tc_oracle_env *env;
+    uint8_t carrier;                              /* the type of the statement that contains the members */
     struct tc_nodeset members;                    /* distinct members with a valid signature */
     struct tc_nodeset unverified;                 /* members with a statement that is neither valid nor invalid */
     uint32_t nameless;                            /* statements of a row that does not read the signer */
@@ -121,6 +122,15 @@ static bool is_unread(const struct tc_statement *s)
     return false;
 }
 
+/* Whether it has neither signer nor signature, although the protocol file has read both in this place before. */
+static bool is_padding(const struct count *count, const struct tc_statement *s)
+{
+    const struct tc_votes *votes = count->env->votes;
+    return count->env->protocol->has_partial_rows && s->signer == TC_NODE_NONE && s->signature.len == 0 &&
+           tc_votes_reads_part(votes, s->type, TC_PART_AS_MEMBER) &&
+           tc_votes_reads_part(votes, count->carrier, TC_PART_MEMBERS);
+}
+
 /* Counts `s` as a member unless it is for something else than `what`. A part that only one of them has is no
  * difference where a row may lack it. */
 static void count_if_same(struct count *count, const struct tc_statement *s, const struct tc_statement *what)
@@ -136,6 +146,8 @@ static void count_if_same(struct count *count, const struct tc_statement *s, con
         by_view || (s->epoch == what->epoch && (lacks_sequence || s->sequence == what->sequence) &&
                     (lacks_value || tc_values_equal(&s->value, &what->value)));
     count->total++;
+    if (is_padding(count, s))
+        return;
     count->unread += has_partial_rows && is_unread(s);
     if (has_same_view && has_same_rest)
         count_member(count, s, !lacks_view && !lacks_sequence && !lacks_value);
@@ -194,7 +206,7 @@ static bool is_object_valid(const struct counted *c, uint32_t index, struct tc_c
     const struct tc_oracle_env *env = c->env;
     const struct tc_message *m = c->m;
     const struct tc_statement *certificate = &m->statements[index];
-    struct count count = {.env = env};
+    struct count count = {.env = env, .carrier = certificate->type};
     bool shows_votes = false;
     for (uint32_t i = index + 1; is_part_of(c, index, i); i++) {
         const struct tc_statement *s = &m->statements[i];
@@ -215,7 +227,7 @@ static bool are_children_valid(const struct counted *c, uint32_t index, enum tc_
                                struct tc_certificate_flaw *flaw)
 {
     const struct tc_message *m = c->m;
-    struct count count = {.env = c->env};
+    struct count count = {.env = c->env, .carrier = m->statements[index].type};
     const struct tc_statement *first = NULL;
     for (uint32_t i = index + 1; is_part_of(c, index, i); i++) {
         const struct tc_statement *s = &m->statements[i];

@@ -419,6 +419,10 @@ static void learn_protocol(struct tc_votes *votes, const struct tc_observation *
         const struct tc_statement *s = &m->statements[i];
         votes->parts_seen[s->type] |=
             (s->signature.len > 0 ? TC_PART_SIGNATURE : 0) | (tc_nodeset_empty(&s->signers) ? 0 : TC_PART_SIGNERS);
+        if (s->parent >= i || s->signer == TC_NODE_NONE || s->signature.len == 0 || m->touched)
+            continue;
+        votes->parts_seen[s->type] |= TC_PART_AS_MEMBER;
+        votes->parts_seen[m->statements[s->parent].type] |= TC_PART_MEMBERS;
     }
     if (o->message.sent && !m->touched && m->statement_count > 0)
         tc_views_sent(&votes->views, &m->statements[0]);

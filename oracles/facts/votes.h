@@ -128,7 +128,12 @@ int tc_votes_verify(struct tc_votes *votes, struct tc_slot *slot, uint8_t column
 /* As tc_votes_verify, but 0 also if key or copy are missing and the signer sent the vote on its own link. */
 int tc_votes_attribute(struct tc_votes *votes, struct tc_slot *slot, uint8_t column, uint8_t value, uint16_t signer);
 
-enum tc_part { TC_PART_SIGNATURE = 1, TC_PART_SIGNERS = 2 };
+enum tc_part {
+    TC_PART_SIGNATURE = 1,
+    TC_PART_SIGNERS = 2,
+    TC_PART_MEMBERS = 4,   /* statements inside it that have a signer and a signature */
+    TC_PART_AS_MEMBER = 8, /* a signer and a signature while it is inside another statement */
+};
 
 /* Whether a statement of this type that lacks the part really lacks it. In a described protocol that is so only once
  * one had it, because the file may not name the part, or name the wrong field. */

@@ -155,6 +155,30 @@ static void test_votes_that_their_row_cannot_read_accuse_no_sender(void **state)
     assert_true(is_flawed("{'t':'q','v':0,'s':2,'x':'a','by':[{'w':{'v':0,'s':2,'x':'a','n':0}},{},{}]}"));
 }
 
+#define SIGNED_VOTE(n) "{'v':0,'s':2,'x':'a','n':" #n ",'g':'0123'}"
+
+/* Once the protocol file has read the members of a certificate, what has neither signer nor signature is none. */
+static void test_padding_is_no_member(void **state)
+{
+    static const struct {
+        const char *members;
+        bool is_flawed;
+    } cases[] = {{SIGNED_VOTE(1) "," SIGNED_VOTE(2) "," SIGNED_VOTE(3), false},
+                 {SIGNED_VOTE(1) ",{'v':0,'s':2,'x':'a'},{'v':0,'s':2,'x':'a'}", true},
+                 {"{'z':1},{'z':1},{'z':1}", true}};
+    open_run(4, "says = { c = vote('commit', { " SLOT ", signer = 'n',\n"
+                "    sign = hmac { over = without 'g', into = 'g', as = 'hex' } }),\n"
+                "  q = certificate('commit', { " SLOT ", carries = { ['by[]'] = 'c' } }) }");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char text[256];
+        (void)snprintf(text, sizeof text, "{'t':'q','v':0,'s':2,'x':'a','by':[%s]}", cases[i].members);
+        begin_run(4);
+        send_json(1, "{'t':'q','v':0,'s':2,'x':'a','by':[" SIGNED_VOTE(0) "," SIGNED_VOTE(1) "," SIGNED_VOTE(2) "]}");
+        send_json(0, text);
+        assert_int_equal(finish("certificate-validity")->status == TC_VIOLATED, cases[i].is_flawed);
+    }
+}
+
 static void test_a_vote_loses_its_wrapper_in_a_certificate(void **state)
 {
     open_run(4, "says = { " WRAPPED_VOTE ", q = certificate('commit', { " SLOT ",\n"
@@ -510,6 +534,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(test_the_genesis_block_needs_no_signers, end_run),
         cmocka_unit_test_teardown(test_votes_that_their_row_cannot_read_accuse_no_sender, end_run),
+        cmocka_unit_test_teardown(test_padding_is_no_member, end_run),
         cmocka_unit_test_teardown(test_a_vote_loses_its_wrapper_in_a_certificate, end_run),
         cmocka_unit_test_teardown(test_each_phase_has_its_quorum, end_run),
         cmocka_unit_test_teardown(test_small_quorums_get_a_warning, end_run),
