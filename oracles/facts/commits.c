@@ -3,8 +3,6 @@
 #include "oracles.h"
 #include "proxy/base/bytes.h"
 
-#define OMITTED_MIN 8 /* bytes that a shortened digest lacks at least */
-
 /* A peer may pass on any bytes. The votes for its own decision the witness has verified itself. */
 static struct tc_nodeset list_verified(const struct tc_oracle_env *env, struct tc_slot *slot, uint8_t column,
                                        uint8_t value)
@@ -38,16 +36,18 @@ static void report_other_commit(const struct tc_oracle_env *env, const struct tc
     env->report(env->judge, &f);
 }
 
-/* Whether `logged` may be `digest` as a log shortens it. It stays so if the line is read before the proposal. */
-static bool may_be_shortened(const struct tc_value *logged, const struct tc_value *digest)
+/* Whether the log has shortened `digest`. The value stays so if the line is read before the proposal. */
+static bool is_shortened(const struct tc_observation *execution, const struct tc_value *digest)
 {
-    size_t omitted = 0;
+    const struct tc_value *logged = &execution->executed.value;
+    bool has_shown = false, has_omitted = false;
     for (size_t i = 0; i < TC_VALUE_SIZE; i++) {
         if (logged->bytes[i] != 0 && logged->bytes[i] != digest->bytes[i])
             return false;
-        omitted += logged->bytes[i] != digest->bytes[i];
+        has_shown |= logged->bytes[i] != 0;
+        has_omitted |= logged->bytes[i] != digest->bytes[i];
     }
-    return omitted >= OMITTED_MIN;
+    return execution->executed.is_shortened && has_shown && has_omitted;
 }
 
 /* True if the slot has a commit for the executed value. */
@@ -57,8 +57,7 @@ static bool compare_slot(const struct tc_oracle_env *env, const struct tc_observ
     bool is_confirmed = false;
     for (uint8_t value = 0; value < slot->value_count; value++) {
         const bool is_executed = tc_values_equal(&slot->values[value], &execution->executed.value);
-        if (slot->values[value].state != TC_VALUE_BYTES ||
-            may_be_shortened(&execution->executed.value, &slot->values[value]))
+        if (slot->values[value].state != TC_VALUE_BYTES || is_shortened(execution, &slot->values[value]))
             continue;
         const struct tc_nodeset signers = is_executed ? tc_votes_signers(env->votes, slot, column, value, false)
                                                       : list_verified(env, slot, column, value);

@@ -361,7 +361,8 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
             enum tc_execution_origin origin;
             const struct tc_operation *operations;
             uint32_t operation_count;
-            int64_t time_ns; /* the time that the decision carries, since 1970; 0: none */
+            bool is_shortened; /* the log shows only a part of the digest; `value` may have zeros for the rest */
+            int64_t time_ns;   /* the time that the decision carries, since 1970; 0: none */
         } executed;
         struct {
             enum tc_verb verb; /* the fault that caused it */

@@ -38,6 +38,8 @@ static void add_executed(struct tc_buf *t, const struct tc_observation *o)
     tc_buf_json_number(t, "view", o->executed.view);
     tc_buf_json_number(t, "seq", o->executed.sequence);
     add_value_member(t, "digest", &o->executed.value);
+    if (o->executed.is_shortened)
+        tc_buf_json_bool(t, "shortened", true);
     add_value_member(t, "state", &o->executed.state);
     add_string_member(t, "origin", tc_execution_origin_name(o->executed.origin));
     tc_buf_add(t, ",\"ops\":[");

@@ -42,7 +42,7 @@ uint16_t tc_record_node(const json_t *line, const char *name)
 static const char *const numbers[] = {"t",     "id",     "ns",     "node",       "peer",       "view",     "seq",
                                       "index", "count",  "power",  "member",     "accused",    "of_view",  "of_seq",
                                       "ts",    "client", "bitten", "timeout_ns", "latency_ns", "healed_ns"};
-static const char *const truths[] = {"active", "ok", "fresh", "asked", "away", "unchecked", "not_carried"};
+static const char *const truths[] = {"active", "ok", "fresh", "asked", "away", "unchecked", "not_carried", "shortened"};
 
 static const char *find_wrong(const json_t *object, const char **expected)
 {
@@ -119,6 +119,7 @@ static bool parse_executed(const json_t *line, struct tc_arena *arena, struct tc
     o->executed.view = tc_record_number(line, "view");
     o->executed.sequence = tc_record_number(line, "seq");
     parse_value(line, "digest", &o->executed.value);
+    o->executed.is_shortened = json_is_true(json_object_get(line, "shortened"));
     parse_value(line, "state", &o->executed.state);
     while (origin && o->executed.origin < TC_EXEC_TENTATIVE &&
            strcmp(origin, tc_execution_origin_name(o->executed.origin)) != 0)

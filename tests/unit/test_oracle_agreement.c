@@ -312,8 +312,13 @@ static void one_value_for_different_decisions_shows_nothing(void **state)
     }
 }
 
-/* The traitor 0 logs the first `shown` bytes of 'a', after so many others have signed `value`. */
-static enum tc_status judge_witness(bool is_witness, uint16_t signers, char value, bool is_forged, size_t shown)
+struct logged {
+    size_t shown;      /* bytes of the value 'a'; the others are 0 */
+    bool is_shortened; /* as the protocol file says */
+};
+
+/* The traitor 0 logs its decision, after so many others have signed `value`. */
+static enum tc_status judge_witness(bool is_witness, uint16_t signers, char value, bool is_forged, struct logged logged)
 {
     struct bench b;
     bench_open(&b, 4, 1, NAME);
@@ -327,20 +332,24 @@ static enum tc_status judge_witness(bool is_witness, uint16_t signers, char valu
     }
     struct tc_observation o = {.kind = TC_OBS_EXECUTED,
                                .executed = {.sequence = 41, .value = toy_value('a'), .origin = TC_EXEC_EXECUTED}};
-    memset(o.executed.value.bytes + shown, 0, TC_VALUE_SIZE - shown);
+    memset(o.executed.value.bytes + logged.shown, 0, TC_VALUE_SIZE - logged.shown);
+    o.executed.is_shortened = logged.is_shortened;
     bench_observe(&b, o);
     return bench_verdict(&b, NAME);
 }
 
 static void a_witness_is_compared_with_the_signed_commits(void **state)
 {
-    assert_int_equal(judge_witness(true, 3, 'a', false, TC_VALUE_SIZE), TC_HOLDS);
-    assert_int_equal(judge_witness(true, 3, 'b', false, TC_VALUE_SIZE), TC_VIOLATED);
-    assert_int_equal(judge_witness(true, 3, 'b', true, TC_VALUE_SIZE), TC_INCONCLUSIVE);
-    assert_int_equal(judge_witness(true, 2, 'a', false, TC_VALUE_SIZE), TC_INCONCLUSIVE);
-    assert_int_equal(judge_witness(false, 3, 'a', false, TC_VALUE_SIZE), TC_INCONCLUSIVE);
-    assert_int_equal(judge_witness(true, 3, 'a', false, 6), TC_INCONCLUSIVE);
-    assert_int_equal(judge_witness(true, 3, 'b', false, 6), TC_VIOLATED);
+    const struct logged whole = {TC_VALUE_SIZE, false};
+    assert_int_equal(judge_witness(true, 3, 'a', false, whole), TC_HOLDS);
+    assert_int_equal(judge_witness(true, 3, 'b', false, whole), TC_VIOLATED);
+    assert_int_equal(judge_witness(true, 3, 'b', true, whole), TC_INCONCLUSIVE);
+    assert_int_equal(judge_witness(true, 2, 'a', false, whole), TC_INCONCLUSIVE);
+    assert_int_equal(judge_witness(false, 3, 'a', false, whole), TC_INCONCLUSIVE);
+    assert_int_equal(judge_witness(true, 3, 'a', false, (struct logged){6, true}), TC_INCONCLUSIVE);
+    assert_int_equal(judge_witness(true, 3, 'b', false, (struct logged){6, true}), TC_VIOLATED);
+    assert_int_equal(judge_witness(true, 3, 'a', false, (struct logged){6, false}), TC_VIOLATED);
+    assert_int_equal(judge_witness(true, 3, 'a', false, (struct logged){0, true}), TC_VIOLATED);
 }
 
 int main(void)

@@ -99,6 +99,7 @@ static void fill_execution(struct tc_described *p, const struct tc_answer *answe
     out->executed.time_ns = answer->time_ns;
     if (!answer->has_value)
         return;
+    out->executed.is_shortened = answer->is_prefix;
     /* Where no proposal is read, the logs' own names are compared. A late proposal must not make them differ. */
     const bool is_name = answer->named > 0 || answer->suffix.len > 0;
     if (is_name && !tc_seen_note_decision(p->seen, answer->sequence))
