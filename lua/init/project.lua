@@ -197,18 +197,18 @@ function project.list_keys(found, read)
   return keys
 end
 
----The values of settings such as `chain_id` in the replicas' command and the project's files. Programs sign such a
----value with each message, so that a signature is valid on one network only.
+---The values of settings such as `chain_id` in a replica's command and variables, then in the project's files. Programs
+---sign such a value with each message, so that a signature is valid on one network only. It is no secret.
 ---@param found Project
 ---@return string[]
 function project.list_chain_ids(found)
-  local ids, is_secret = {}, lists.set(found.secrets)
+  local ids, first = {}, found.cluster[1]
   local function scan(text)
     for scope, id in text:gmatch("(%f[%a]%a+)[_-]?[Ii][Dd][\"']?[ :=]+b?[\"']?([%w_.-]+)") do
-      if CHAIN_SCOPES[scope:lower()] and not is_secret[id] then ids[#ids + 1] = id end
+      if CHAIN_SCOPES[scope:lower()] then ids[#ids + 1] = id end
     end
   end
-  scan(table.concat(found.cluster[1].command, " "))
+  scan(table.concat(lists.join { first.command, first.environment, found.cluster.environment }, " "))
   local function rank(file) return file.size <= KEY_FILE_MAX and (is_source(file) and 0 or 1) end
   for _, file in ipairs(lists.first(lists.rank(found.files, rank), KEYS_MAX)) do
     host.progress("  looking for a chain id")

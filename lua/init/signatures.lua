@@ -296,7 +296,8 @@ local function search_signing(search, row)
   end
   local function try_plain_joins(attempt) return try_joins(attempt, row.step and TRIES_MAX / 2 or TRIES_MAX / 8) end
   local function try_prefixed()
-    local ids = lists.first(project.list_chain_ids(search.model.project), CHAIN_IDS_TRIED)
+    search.chain_ids = search.chain_ids or project.list_chain_ids(search.model.project)
+    local ids = lists.first(search.chain_ids, CHAIN_IDS_TRIED)
     local likeliest = list_prefixed(ids, lists.first(attempts, 1))
     return try_simple(list_prefixed(ids, lists.first(attempts, 12)), 100)
       or lists.find(likeliest, function(attempt) return try_joins(attempt, TRIES_MAX / 16) end) and found

@@ -17,6 +17,14 @@ local function record(logs)
   return { name = "calm", sides = recording.read_sides(segments, 0), lines = lists.join(lines), report = {} }
 end
 
+local function read_words(pid, name)
+  local words = {}
+  for word in (host.read(("/proc/%d/%s"):format(pid, name)) or ""):gmatch("[^\0]+") do
+    words[#words + 1] = word
+  end
+  return words
+end
+
 -- A capture has no latency that tells a relayed copy from a vote that only has the same bytes. If the messages name
 -- their signers, no two replicas make the same bytes, so each copy is relayed.
 local function outline(found, run)
@@ -42,11 +50,7 @@ end
 return function(options)
   local run, why = record(options.logs)
   local cluster = lists.map(options.pids, function(pid)
-    local variables = {}
-    for variable in (host.read(("/proc/%d/environ"):format(pid)) or ""):gmatch("[^\0]+") do
-      variables[#variables + 1] = variable
-    end
-    return { command = {}, environment = variables, mounts = {} }
+    return { command = read_words(pid, "cmdline"), environment = read_words(pid, "environ"), mounts = {} }
   end)
   cluster.environment, cluster.has_load = {}, true
   local model = run and outline(project.read(cluster, options.folder, host.use("facts").make_empty()), run)
