@@ -235,6 +235,7 @@ function experiments.resign(c, leader)
   if not is_spare then return end
   assert(c:betray(traitor))
   rule = function(m)
+    if not is_replica(c, m.to) then return end -- a client may wait for a certificate as its receipt
     local author = m.kind == "vote" and (get(m, "signer") or m.from)
     has_rotated = has_rotated or (is_proposal(m) and m.from ~= leader)
     if
