@@ -28,6 +28,12 @@ static void row_clock_gettime(void)
         check_equal(raw("clock_gettime", others[i], &a), 0);
         check_range(warp_ns(a) - began_ns, WARP_HOUR, WARP_HOUR + WARP_SLACK);
     }
+    /* The unused sixth argument may hold anything but the mark of shortcuts, which lies between these. */
+    static const uint64_t leftovers[] = {0x74637770, 0x74637770ffffffff, 0x7463776fffffffff, UINT64_MAX};
+    for (size_t i = 0; i < sizeof leftovers / sizeof *leftovers; i++) {
+        check_equal(raw("clock_gettime", CLOCK_REALTIME, &b, 0, 0, 0, leftovers[i]), 0);
+        check_equal(b.tv_sec, WARP_DATE_S + 3600);
+    }
     check_equal(raw("clock_gettime", CLOCK_MONOTONIC, &b), 0);
     check(warp_ns(a) < warp_ns(b) && warp_ns(b) < warp_now_ns(CLOCK_MONOTONIC));
     check_equal(raw("clock_gettime", CLOCK_PROCESS_CPUTIME_ID, &a), 0);

@@ -350,14 +350,13 @@ bool tc_warp_is_trapped(const struct tc_warp_thread *t, long number)
     return call && t->args[5] != SHORTCUT_MARK && (t->args[call->only.argument] & call->only.mask) == call->only.value;
 }
 
-static int add_rule(scmp_filter_ctx filter, const struct tc_warp_call *call)
+static int add_rule(scmp_filter_ctx filter, const struct tc_warp_call *call, struct scmp_arg_cmp unmarked)
 {
     const int number = seccomp_syscall_resolve_name(call->name);
     const struct scmp_arg_cmp conditions[] = {
-        {5, SCMP_CMP_NE, SHORTCUT_MARK, 0},
-        may_glance(call)
-            ? (struct scmp_arg_cmp){call->time, SCMP_CMP_NE, 0, 0}
-            : (struct scmp_arg_cmp){call->only.argument, SCMP_CMP_MASKED_EQ, call->only.mask, call->only.value}};
+        unmarked, may_glance(call) ? (struct scmp_arg_cmp){call->time, SCMP_CMP_NE, 0, 0}
+                                   : (struct scmp_arg_cmp){call->only.argument, SCMP_CMP_MASKED_EQ, call->only.mask,
+                                                           call->only.value}};
     return number < 0 ? 0
                       : seccomp_rule_add_array(filter, SCMP_ACT_TRACE(0), number,
                                                1 + (may_glance(call) || call->only.mask), conditions);
@@ -380,8 +379,13 @@ int tc_warp_install_filter(struct tc_error *err)
 {
     scmp_filter_ctx filter = tc_warp_make_filter();
     int result = filter ? 0 : -ENOMEM;
-    for (size_t i = 0; result == 0 && i < COUNT(calls); i++)
-        result = add_rule(filter, &calls[i]);
+    /* The mark itself must not be left on the host's stack or in its registers: a call with fewer than six arguments
+     * passes such leftovers, and would then bypass the scheduler. So the rules name only its neighbours. */
+    const struct scmp_arg_cmp unmarked[] = {{5, SCMP_CMP_LE, SHORTCUT_MARK - 1, 0},
+                                            {5, SCMP_CMP_GE, SHORTCUT_MARK + 1, 0}};
+    for (size_t i = 0; i < COUNT(calls); i++)
+        for (size_t side = 0; result == 0 && side < COUNT(unmarked); side++)
+            result = add_rule(filter, &calls[i], unmarked[side]);
     /* Otherwise select and ppoll would subtract real time from their timeouts. */
     if (result == 0 && personality((unsigned)personality(ALL) | STICKY_TIMEOUTS) < 0)
         result = -errno;
