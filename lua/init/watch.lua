@@ -25,6 +25,10 @@ local function read_words(pid, name)
   return words
 end
 
+local function read_replica(pid)
+  return { command = read_words(pid, "cmdline"), environment = read_words(pid, "environ"), mounts = {} }
+end
+
 -- A capture has no latency that tells a relayed copy from a vote that only has the same bytes. If the messages name
 -- their signers, no two replicas make the same bytes, so each copy is relayed.
 local function outline(found, run)
@@ -49,9 +53,7 @@ end
 ---@return integer exit_code 0 if the file was written
 return function(options)
   local run, why = record(options.logs)
-  local cluster = lists.map(options.pids, function(pid)
-    return { command = read_words(pid, "cmdline"), environment = read_words(pid, "environ"), mounts = {} }
-  end)
+  local cluster = lists.map(options.pids, read_replica)
   cluster.environment, cluster.has_load = {}, true
   local model = run and outline(project.read(cluster, options.folder, host.use("facts").make_empty()), run)
   if not model or not model.proposal then
